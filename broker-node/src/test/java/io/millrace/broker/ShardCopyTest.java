@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -36,22 +37,22 @@ final class ShardCopyTest {
     @TempDir
     Path directory;
 
-    private final List<String> acknowledged = new ArrayList<>(); // of the thread that writes
+    /** The number of acknowledged records. The load has no bound, so the test keeps none of their values. */
+    private int acknowledged; // of the thread that writes
 
-    private static boolean write(TestCluster cluster, TopicDescription topic, List<String> acknowledged, int count) {
+    private boolean write(TestCluster cluster, TopicDescription topic, int count) {
         int leader = cluster.leader(1, topic, 0);
         if (!cluster.running().containsKey(leader)) {
             return false;
         }
         try (ProduceCall call = new ProduceCall(cluster.broker(leader))) {
             for (int i = 0; i < count; i++) {
-                String value = acknowledged.size() + FILLING;
-                if (call.send(ProduceFetchTest.batch(topic.getName(), 0, value))
+                if (call.send(ProduceFetchTest.batch(topic.getName(), 0, acknowledged + FILLING))
                         .getResults(0)
                         .hasError()) {
                     return false;
                 }
-                acknowledged.add(value);
+                acknowledged++;
             }
             return true;
         } catch (RuntimeException | AssertionError e) {
@@ -60,23 +61,29 @@ final class ShardCopyTest {
     }
 
     private void writeSome(TestCluster cluster, TopicDescription topic) {
-        Awaitility.await("records are taken").atMost(LONG).until(() -> write(cluster, topic, acknowledged, 60));
+        Awaitility.await("records are taken").atMost(LONG).until(() -> write(cluster, topic, 60));
     }
 
     /** All that was acknowledged, once and in order; a record whose answer was lost may stand there too. */
     private void assertAllThere(TestCluster cluster, TopicDescription topic) {
-        List<String> values = new ArrayList<>();
+        List<Integer> numbers = new ArrayList<>();
         Awaitility.await("all is read").atMost(LONG).until(() -> {
             int leader = cluster.leader(1, topic, 0);
             if (!cluster.running().containsKey(leader)) {
                 return false;
             }
-            FetchResult result = ProduceFetchTest.fetchOne(cluster.broker(leader), topic.getName(), 0, values.size());
+            FetchResult result = ProduceFetchTest.fetchOne(cluster.broker(leader), topic.getName(), 0, numbers.size());
             List<String> more = ProduceFetchTest.values(result);
-            values.addAll(more);
+            more.forEach(value -> numbers.add(number(value)));
             return !result.hasError() && more.isEmpty();
         });
-        assertThat(values.stream().distinct().toList()).isEqualTo(acknowledged);
+        assertThat(numbers.stream().distinct().toList())
+                .isEqualTo(IntStream.range(0, acknowledged).boxed().toList());
+    }
+
+    private static int number(String value) {
+        assertThat(value).endsWith(FILLING);
+        return Integer.parseInt(value.substring(0, value.length() - FILLING.length()));
     }
 
     private static long figure(TestBroker broker, String name) {
@@ -113,7 +120,7 @@ final class ShardCopyTest {
             thread = new Thread(
                     () -> {
                         while (!isStopping.get()) {
-                            write(cluster, topic, acknowledged, 5);
+                            write(cluster, topic, 5);
                         }
                     },
                     "load");
@@ -149,34 +156,11 @@ final class ShardCopyTest {
         // With it and one other there is a majority, whichever leads.
         cluster.stop(other);
         try {
-            Awaitility.await("broker " + id + " counts")
-                    .atMost(LONG)
-                    .until(() -> leads(cluster, topic) && writeOne(cluster, topic));
+            Awaitility.await("broker " + id + " counts").atMost(LONG).until(() -> write(cluster, topic, 1));
         } finally {
             cluster.start(other);
         }
         cluster.awaitReady();
-    }
-
-    private static boolean leads(TestCluster cluster, TopicDescription topic) {
-        int any = cluster.running().keySet().iterator().next();
-        return cluster.running().containsKey(cluster.leader(any, topic, 0));
-    }
-
-    private boolean writeOne(TestCluster cluster, TopicDescription topic) {
-        int any = cluster.running().keySet().iterator().next();
-        try (ProduceCall call = new ProduceCall(cluster.broker(cluster.leader(any, topic, 0)))) {
-            String value = acknowledged.size() + FILLING;
-            boolean isTaken = !call.send(ProduceFetchTest.batch(topic.getName(), 0, value))
-                    .getResults(0)
-                    .hasError();
-            if (isTaken) {
-                acknowledged.add(value);
-            }
-            return isTaken;
-        } catch (RuntimeException | AssertionError e) {
-            return false;
-        }
     }
 
     private static List<String> names(Path place) throws IOException {
