@@ -8,12 +8,15 @@ import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ServiceLoader;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +29,27 @@ final class BrokerStartTest {
         assertThatExceptionOfType(FaultException.class)
                 .isThrownBy(start)
                 .satisfies(e -> assertThat(e.fault().code()).isEqualTo(code));
+    }
+
+    /** An application's tests start many brokers in one process. */
+    @Test
+    void aStoppedBrokerIsGarbage() {
+        TestBroker.start(directory).close(); // starts the threads that libraries share
+        WeakReference<Broker> stopped = startAndStop();
+
+        Awaitility.await()
+                .pollInterval(Duration.ofMillis(500))
+                .atMost(Duration.ofSeconds(90))
+                .until(() -> {
+                    System.gc();
+                    return stopped.get() == null;
+                });
+    }
+
+    private WeakReference<Broker> startAndStop() {
+        try (TestBroker broker = TestBroker.start(directory)) {
+            return new WeakReference<>(broker.broker);
+        }
     }
 
     @Test

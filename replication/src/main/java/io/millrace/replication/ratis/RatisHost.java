@@ -61,7 +61,7 @@ public final class RatisHost implements AutoCloseable {
     private final @Nullable PayloadExchange exchange;
     private final RatisEvents events;
     private final FailStop failStop;
-    private final ThreadGroup threads;
+    private final StoppingThreadGroup threads;
     private final Map<Integer, RatisLog<?>> logs = new ConcurrentHashMap<>();
     private final Map<Integer, Throwable> damaged = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, StateMachine> stateMachines = new ConcurrentHashMap<>();
@@ -432,6 +432,7 @@ public final class RatisHost implements AutoCloseable {
         logs.values().forEach(RatisLog::stopWaiting);
         closeServers();
         logs.values().forEach(RatisLog::closed);
+        threads.release();
     }
 
     /** Closes the first server last, because it owns the network. */
@@ -484,20 +485,5 @@ public final class RatisHost implements AutoCloseable {
         Thread thread = new Thread(task, threadName);
         thread.setDaemon(true);
         return thread;
-    }
-
-    /** The group of Ratis' threads. An uncaught error on any of them stops the node. */
-    private static final class StoppingThreadGroup extends ThreadGroup {
-        private final FailStop failStop;
-
-        private StoppingThreadGroup(FailStop failStop) {
-            super("raft");
-            this.failStop = failStop;
-        }
-
-        @Override
-        public void uncaughtException(Thread thread, Throwable cause) {
-            failStop.fail("Raft's thread " + thread.getName(), cause);
-        }
     }
 }
