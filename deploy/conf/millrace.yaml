@@ -112,8 +112,8 @@ data-directory: /var/lib/millrace
 # good value.
 #limits.connections-per-address: 0
 
-# Maximum number of connections to a secured broker whose clients have not logged in yet, at the ports for
-# Kafka's and RabbitMQ's clients. A further one closes the oldest. Each is closed after 10 seconds.
+# Maximum number of connections to a secured broker whose clients have not logged in yet, at all ports for
+# clients together. A further one closes the oldest. Each is closed after 10 seconds.
 #limits.connections-without-login: 1000
 
 # Maximum number of partitions of all topics in the cluster. Topics that would exceed it are not created. Use

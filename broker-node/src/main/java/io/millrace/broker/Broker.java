@@ -24,7 +24,6 @@ import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.DirectoryAccess;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.Opening;
-import io.millrace.broker.http.ConnectionLimit;
 import io.millrace.broker.login.AdminToken;
 import io.millrace.broker.member.ActiveMember;
 import io.millrace.broker.member.BrokerChanges;
@@ -41,6 +40,8 @@ import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.TopicSizes;
+import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.BuildVersion;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.CopyState;
@@ -152,6 +153,8 @@ public final class Broker implements AutoCloseable {
         Metrics metrics = parts.add("metrics", new Metrics());
         BrokerTls tls = BrokerTls.open(config, security(directory), environment.time());
         followCertificate(tls, metrics);
+        PendingLogins pendingLogins = new PendingLogins(config.limits().connectionsWithoutLogin(), tls::isRequired);
+        BrokerMetrics.pendingLogins(metrics, pendingLogins);
         Opening opening = new Opening();
         Readiness readiness = new Readiness(opening::state);
         OpsServer ops = parts.add(
@@ -159,6 +162,7 @@ public final class Broker implements AutoCloseable {
                 OpsServer.start(
                         new InetSocketAddress(config.listen().host(), config.httpPort()),
                         connectionLimit("HTTP"),
+                        pendingLogins,
                         metrics::scrape,
                         readiness,
                         new MetricsVisitors(List.of(config.listen().reachedAt())),
@@ -230,6 +234,7 @@ public final class Broker implements AutoCloseable {
                         parts.stateThread("queues", environment.time()),
                         parts.timers("passwords")),
                 metrics,
+                pendingLogins,
                 this::changeHere,
                 this::isCurrent);
         followRevocations(tls, view);
@@ -254,6 +259,7 @@ public final class Broker implements AutoCloseable {
                         tls,
                         forwarding,
                         connections,
+                        pendingLogins,
                         blocking,
                         readers,
                         timers,
@@ -473,6 +479,7 @@ public final class Broker implements AutoCloseable {
             BrokerTls tls,
             @Nullable Forwarding forwarding,
             ConnectionLimit connections,
+            PendingLogins pendingLogins,
             ExecutorService blocking,
             ExecutorService readers,
             ScheduledExecutorService timers,
@@ -484,6 +491,7 @@ public final class Broker implements AutoCloseable {
                 new InetSocketAddress(config.listen().host(), config.listen().port()),
                 tls.grpc(),
                 connections,
+                pendingLogins,
                 forwarding,
                 config.cluster().brokerId(),
                 BuildVersion.text(),

@@ -8,9 +8,10 @@ import io.millrace.broker.forward.Traffic;
 import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
-import io.millrace.broker.http.ConnectionLimit;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.member.Membership;
+import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.repair.Scrub;
@@ -88,6 +89,17 @@ final class BrokerMetrics {
                     reason.name().toLowerCase(Locale.ROOT),
                     () -> clients.sum(reason));
         }
+    }
+
+    static void pendingLogins(Metrics metrics, PendingLogins pending) {
+        metrics.gauge(
+                "millrace.connections.without.login",
+                "Connections whose clients must log in, and have not yet",
+                pending::count);
+        metrics.counter(
+                "millrace.connections.without.login.closed",
+                "Connections that were closed because their clients did not log in, since the start",
+                pending::closed);
     }
 
     static void clients(Metrics metrics, GrpcServer grpc, ConnectionLimit connections) {

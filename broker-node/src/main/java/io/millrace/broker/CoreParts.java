@@ -21,7 +21,6 @@ import io.millrace.broker.login.AuditLog;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.PasswordChecks;
-import io.millrace.broker.login.PendingLogins;
 import io.millrace.broker.login.ScramUsers;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.member.Membership;
@@ -35,6 +34,7 @@ import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.produce.Appends;
 import io.millrace.broker.produce.DiskSpace;
@@ -58,9 +58,6 @@ import org.jspecify.annotations.Nullable;
 /** Assembles the core, for a standalone broker or for a member of a cluster. */
 final class CoreParts {
     static final Duration METADATA_TIMEOUT = Duration.ofSeconds(15);
-
-    /** How long a connection may stay without a login. */
-    private static final Duration LOGIN_TIME = Duration.ofSeconds(10);
 
     private static final Duration ERASED_TIMEOUT = Duration.ofSeconds(5);
 
@@ -119,6 +116,7 @@ final class CoreParts {
             DataDirectory directory,
             Threads pools,
             Metrics metrics,
+            PendingLogins pending,
             MetadataShard.LocalChanges local,
             BooleanSupplier isCurrent) {
         LongSupplier nanos = environment.nanos();
@@ -179,15 +177,6 @@ final class CoreParts {
                 "millrace.audit.failures",
                 "Lines of the audit log that could not be written to its file, since the start",
                 lines::failures);
-        PendingLogins pending = new PendingLogins(limits.connectionsWithoutLogin(), LOGIN_TIME);
-        metrics.gauge(
-                "millrace.connections.without.login",
-                "Connections whose clients must log in, and have not yet",
-                pending::count);
-        metrics.counter(
-                "millrace.connections.without.login.closed",
-                "Connections that were closed because their clients did not log in, since the start",
-                pending::closed);
         AuditLog audit = new AuditLog(config.cluster().brokerId(), environment.time(), lines);
         var unused = pools.timers().scheduleWithFixedDelay(audit::writeRepeats, 1, 1, TimeUnit.SECONDS);
         UnreadyClients unready = new UnreadyClients(config.tls().security(), environment.time());

@@ -181,8 +181,8 @@ public final class Settings {
             1,
             1_000_000,
             "1000",
-            "Maximum number of connections to a secured broker whose clients have not logged in yet, at the ports for"
-                    + " Kafka's and RabbitMQ's clients. A further one closes the oldest. Each is closed after 10"
+            "Maximum number of connections to a secured broker whose clients have not logged in yet, at all ports for"
+                    + " clients together. A further one closes the oldest. Each is closed after 10"
                     + " seconds.");
     public static final Setting<Integer> PARTITIONS = Setting.number(
             "limits.partitions",

@@ -58,7 +58,11 @@ final class Sessions {
             String cookie = cookie(request);
             authorization = cookie == null ? null : "Bearer " + open(cookie);
         }
-        return logins.caller(authorization, request.remote().getAddress());
+        Caller caller = logins.caller(authorization, request.remote().getAddress());
+        if (!caller.user().isEmpty()) {
+            request.loggedIn();
+        }
+        return caller;
     }
 
     /** Checks a password, and sets the cookie in the answer to the request. Fails as {@link Logins#login}. */

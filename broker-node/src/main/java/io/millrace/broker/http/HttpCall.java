@@ -1,5 +1,6 @@
 package io.millrace.broker.http;
 
+import io.millrace.broker.net.PendingLogins;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -37,17 +38,25 @@ public final class HttpCall {
     private final HttpRequest request;
     private final byte[] body;
     private final InetSocketAddress remote;
+    private final PendingLogins pending;
     private final Runnable onEnd;
     private final HttpHeaders headers = new DefaultHttpHeaders();
 
     /** The connection stays for the next request. */
     private boolean isKept;
 
-    HttpCall(Channel channel, HttpRequest request, byte[] body, InetSocketAddress remote, Runnable onEnd) {
+    HttpCall(
+            Channel channel,
+            HttpRequest request,
+            byte[] body,
+            InetSocketAddress remote,
+            PendingLogins pending,
+            Runnable onEnd) {
         this.channel = channel;
         this.request = request;
         this.body = body;
         this.remote = remote;
+        this.pending = pending;
         this.onEnd = onEnd;
         this.isKept = HttpUtil.isKeepAlive(request);
     }
@@ -88,6 +97,11 @@ public final class HttpCall {
         return ((InetSocketAddress) channel.localAddress()).getPort();
     }
 
+    /** Notes that the request has a valid login, so that its connection may stay open. */
+    public void loggedIn() {
+        pending.loggedIn(channel.localAddress(), remote);
+    }
+
     /** Sets a header of the answer. */
     public void set(String name, String value) {
         headers.set(name, value);
@@ -103,8 +117,7 @@ public final class HttpCall {
                     HttpVersion.HTTP_1_1,
                     HttpResponseStatus.valueOf(status),
                     isHead ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(content));
-            whole.headers().add(headers);
-            HttpUtil.setKeepAlive(whole, isKept);
+            addHeaders(whole);
             sent(channel.writeAndFlush(whole));
             return;
         }
@@ -128,9 +141,15 @@ public final class HttpCall {
 
     private HttpResponse head(int status) {
         HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
-        head.headers().add(headers);
-        HttpUtil.setKeepAlive(head, isKept);
+        addHeaders(head);
         return head;
+    }
+
+    private void addHeaders(HttpResponse response) {
+        // A connection without a login is closed soon, which could cut off its next request, such as a probe.
+        isKept &= !pending.contains(channel);
+        response.headers().add(headers);
+        HttpUtil.setKeepAlive(response, isKept);
     }
 
     /** Returns when the bytes are with the system. */

@@ -1,5 +1,8 @@
 package io.millrace.broker.http;
 
+import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.LimitedServerChannel;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.BrokerTls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -51,6 +54,7 @@ public final class HttpServer implements AutoCloseable {
     public static HttpServer start(
             InetSocketAddress address,
             ConnectionLimit limit,
+            PendingLogins pending,
             BrokerTls tls,
             Duration patience,
             Consumer<HttpCall> handler)
@@ -61,7 +65,7 @@ public final class HttpServer implements AutoCloseable {
         RequestReader.Bodies bodies = new RequestReader.Bodies();
         ChannelFuture bound = new ServerBootstrap()
                 .group(thread)
-                .channelFactory(() -> new LimitedServerChannel(limit))
+                .channelFactory(() -> new LimitedServerChannel(limit, pending))
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
@@ -71,7 +75,7 @@ public final class HttpServer implements AutoCloseable {
                         connection
                                 .pipeline()
                                 .addLast(new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES))
-                                .addLast(new RequestReader(bodies, patience, handler));
+                                .addLast(new RequestReader(bodies, pending, patience, handler));
                     }
                 })
                 .bind(address)

@@ -1,5 +1,6 @@
 package io.millrace.broker.http;
 
+import io.millrace.broker.net.PendingLogins;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -32,6 +33,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
     private static final int MAX_BODY_BYTES = 4 << 20;
 
     private final Bodies bodies;
+    private final PendingLogins pending;
     private final Duration patience;
     private final Consumer<HttpCall> handler;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream(0);
@@ -59,8 +61,9 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    RequestReader(Bodies bodies, Duration patience, Consumer<HttpCall> handler) {
+    RequestReader(Bodies bodies, PendingLogins pending, Duration patience, Consumer<HttpCall> handler) {
         this.bodies = bodies;
+        this.pending = pending;
         this.patience = patience;
         this.handler = handler;
     }
@@ -138,6 +141,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
                 request,
                 body.toByteArray(),
                 (InetSocketAddress) context.channel().remoteAddress(),
+                pending,
                 () -> answered(context)));
     }
 

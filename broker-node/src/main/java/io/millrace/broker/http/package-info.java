@@ -1,4 +1,4 @@
-/** HTTP/1.1 for operators and browsers, and limits for connections, on Netty. */
+/** HTTP/1.1 for operators and browsers, on Netty. */
 @NullMarked
 package io.millrace.broker.http;
 

@@ -7,6 +7,7 @@ import io.millrace.broker.access.ScramProof;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -75,9 +76,7 @@ public final class ClientLogins {
 
     /** Watches an accepted connection until {@link #loggedIn}, if clients must log in. Runs on its event loop. */
     public void accepted(Channel connection) {
-        if (isRequired()) {
-            pending.add(connection, connection.eventLoop());
-        }
+        pending.add(connection);
     }
 
     /** Notes that the client of a connection has logged in. */

@@ -2,9 +2,10 @@ package io.millrace.broker.ops;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.millrace.broker.http.ConnectionLimit;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.broker.http.HttpServer;
+import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -49,6 +50,7 @@ public final class OpsServer implements AutoCloseable {
     private OpsServer(
             InetSocketAddress address,
             ConnectionLimit limit,
+            PendingLogins pending,
             Supplier<String> metrics,
             Readiness readiness,
             MetricsVisitors metricsVisitors,
@@ -58,7 +60,7 @@ public final class OpsServer implements AutoCloseable {
         this.readiness = readiness;
         this.metricsVisitors = metricsVisitors;
         this.tls = tls;
-        this.server = HttpServer.start(address, limit, tls, REQUEST_PATIENCE, this::handle);
+        this.server = HttpServer.start(address, limit, pending, tls, REQUEST_PATIENCE, this::handle);
     }
 
     private static ExecutorService pool(String name, int threads) {
@@ -82,12 +84,13 @@ public final class OpsServer implements AutoCloseable {
     public static OpsServer start(
             InetSocketAddress address,
             ConnectionLimit limit,
+            PendingLogins pending,
             Supplier<String> metrics,
             Readiness readiness,
             MetricsVisitors metricsVisitors,
             BrokerTls tls) {
         try {
-            return new OpsServer(address, limit, metrics, readiness, metricsVisitors, tls);
+            return new OpsServer(address, limit, pending, metrics, readiness, metricsVisitors, tls);
         } catch (IOException e) {
             throw new FaultException(
                     Fault.of(
@@ -153,6 +156,7 @@ public final class OpsServer implements AutoCloseable {
                     "text/plain; charset=utf-8",
                     "Send the token of a user with the right MONITOR on the cluster: Authorization: Bearer mlr_...\n");
         } else {
+            call.loggedIn();
             answer(call, 200, "text/plain; version=0.0.4; charset=utf-8", metrics);
         }
     }

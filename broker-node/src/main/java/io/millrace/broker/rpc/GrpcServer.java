@@ -13,8 +13,8 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.LeaderWait;
-import io.millrace.broker.http.LimitedServerChannel;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
 import io.millrace.broker.rpc.admin.EraseCalls;
@@ -125,7 +125,8 @@ public final class GrpcServer {
                 core.logins(),
                 shown -> isMember(core.metadata().image().brokers().get(shown.broker()), shown),
                 errors,
-                core.unready());
+                core.unready(),
+                settings.pendingLogins());
         Deadlines deadlines = new Deadlines(settings.requestTimeout(), settings.nanos());
         HealthStatusManager health = new HealthStatusManager();
         PositionService positions = new PositionService(
@@ -140,7 +141,8 @@ public final class GrpcServer {
         NettyServerBuilder builder = NettyServerBuilder.forAddress(settings.address(), settings.credentials());
         // with gRPC's own threads, as for the clients in this broker
         InternalNettyServerBuilder.useNioTransport(builder);
-        Server server = builder.channelFactory(() -> new LimitedServerChannel(settings.connections()))
+        Server server = builder.channelFactory(
+                        () -> new LimitedServerChannel(settings.connections(), settings.pendingLogins()))
                 .handshakeTimeout(MESSAGE_PATIENCE.toSeconds(), TimeUnit.SECONDS)
                 .executor(settings.blocking())
                 .callExecutor(new ByMethod())
@@ -156,7 +158,7 @@ public final class GrpcServer {
                 .permitKeepAliveWithoutCalls(true)
                 .addStreamTracerFactory(new CallReset.Tracer())
                 .addStreamTracerFactory(arrivals)
-                .addTransportFilter(new Callers.Certificates())
+                .addTransportFilter(callers.certificates())
                 .intercept(answers)
                 .intercept(new ForwardMark())
                 .intercept(callers)

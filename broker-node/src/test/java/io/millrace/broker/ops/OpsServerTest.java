@@ -3,7 +3,8 @@ package io.millrace.broker.ops;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.millrace.broker.http.ConnectionLimit;
+import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -28,6 +29,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 final class OpsServerTest {
+    private static final PendingLogins NO_LOGINS = new PendingLogins(1, () -> false);
+
     private static final InetSocketAddress ANY = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
     private final AtomicReference<Readiness.State> state =
@@ -48,7 +51,8 @@ final class OpsServerTest {
 
     private static OpsServer start(InetSocketAddress address, Supplier<String> metrics, Readiness readiness) {
         ConnectionLimit limit = new ConnectionLimit("HTTP", 1_000, 0, System::nanoTime);
-        return OpsServer.start(address, limit, metrics, readiness, new MetricsVisitors(List.of()), BrokerTls.NONE);
+        return OpsServer.start(
+                address, limit, NO_LOGINS, metrics, readiness, new MetricsVisitors(List.of()), BrokerTls.NONE);
     }
 
     @Test
@@ -106,6 +110,7 @@ final class OpsServerTest {
         try (OpsServer server = OpsServer.start(
                 ANY,
                 new ConnectionLimit("HTTP", 10, 0, System::nanoTime),
+                NO_LOGINS,
                 () -> "a 1\n",
                 new Readiness(state::get),
                 new MetricsVisitors(List.of("mill-7.example.org")),
@@ -129,7 +134,13 @@ final class OpsServerTest {
         ConnectionLimit limit = new ConnectionLimit("HTTP", 2, 0, System::nanoTime);
         String probe = "GET /livez HTTP/1.1\r\nHost: here\r\n\r\n";
         try (OpsServer server = OpsServer.start(
-                ANY, limit, () -> "", new Readiness(state::get), new MetricsVisitors(List.of()), BrokerTls.NONE)) {
+                ANY,
+                limit,
+                NO_LOGINS,
+                () -> "",
+                new Readiness(state::get),
+                new MetricsVisitors(List.of()),
+                BrokerTls.NONE)) {
             try (Socket first = begin(server, probe);
                     Socket second = begin(server, probe)) {
                 assertThat(firstLine(first)).isEqualTo("HTTP/1.1 200 OK");

@@ -15,6 +15,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.UnreadyClients;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -23,6 +24,7 @@ import io.millrace.tls.BrokerUri;
 import io.millrace.v1.AccessServiceGrpc;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -46,26 +48,46 @@ public final class Callers implements ServerInterceptor {
     private final Predicate<ClientCertificate> isMember;
     private final Errors errors;
     private final UnreadyCalls unready;
+    private final PendingLogins pending;
     private final Set<OpenStream> streams = ConcurrentHashMap.newKeySet();
 
     /**
      * @param isMember whether a broker with this certificate may make calls for its clients
      * @param unready counts the calls that would be refused if logins were required
      */
-    public Callers(Logins logins, Predicate<ClientCertificate> isMember, Errors errors, UnreadyClients unready) {
+    public Callers(
+            Logins logins,
+            Predicate<ClientCertificate> isMember,
+            Errors errors,
+            UnreadyClients unready,
+            PendingLogins pending) {
+        this.pending = pending;
         this.unready = new UnreadyCalls(unready);
         this.logins = logins;
         this.isMember = isMember;
         this.errors = errors;
     }
 
-    /** Reads the certificate of each connection once. Must be registered at the server. */
-    public static final class Certificates extends ServerTransportFilter {
-        @Override
-        public Attributes transportReady(Attributes connection) {
-            return connection.toBuilder()
-                    .set(CERTIFICATE, ClientCertificate.of(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION)))
-                    .build();
+    /** Returns the filter that reads the certificate of each connection once. It must be registered at the server. */
+    public ServerTransportFilter certificates() {
+        return new ServerTransportFilter() {
+            @Override
+            public Attributes transportReady(Attributes connection) {
+                ClientCertificate shown = ClientCertificate.of(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+                if (shown.broker() != BrokerUri.NONE && isMember.test(shown)) {
+                    loggedIn(connection); // a broker's connection carries the calls of many clients, with and without
+                    // logins
+                }
+                return connection.toBuilder().set(CERTIFICATE, shown).build();
+            }
+        };
+    }
+
+    private void loggedIn(Attributes connection) {
+        SocketAddress local = connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
+        SocketAddress remote = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        if (local != null && remote != null) {
+            pending.loggedIn(local, remote);
         }
     }
 
@@ -89,6 +111,9 @@ public final class Callers implements ServerInterceptor {
         } catch (FaultException e) {
             call.close(Errors.described(e.fault()), errors.trailers(e.fault()));
             return new ServerCall.Listener<>() {};
+        }
+        if (!caller.user().isEmpty()) {
+            loggedIn(call.getAttributes());
         }
         if (!isOfBroker(call) && !method.equals(LOGIN_METHOD) && !method.equals(WHO_AM_I)) {
             unready.note(call, headers, caller);

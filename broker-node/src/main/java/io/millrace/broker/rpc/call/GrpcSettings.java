@@ -2,8 +2,9 @@ package io.millrace.broker.rpc.call;
 
 import io.grpc.ServerCredentials;
 import io.millrace.broker.forward.Forwarding;
-import io.millrace.broker.http.ConnectionLimit;
 import io.millrace.broker.member.BrokerChanges;
+import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.History;
 import java.net.InetSocketAddress;
@@ -23,6 +24,7 @@ public record GrpcSettings(
         InetSocketAddress address,
         ServerCredentials credentials,
         ConnectionLimit connections,
+        PendingLogins pendingLogins,
         @Nullable Forwarding forwarding,
         int brokerId,
         String version,

@@ -1,14 +1,15 @@
-package io.millrace.broker.login;
+package io.millrace.broker.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.Channel;
-import io.netty.util.concurrent.EventExecutor;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.concurrent.Future;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,11 @@ import org.jspecify.annotations.Nullable;
  * ten seconds. If too many wait, the oldest one is closed, so clients that log in at once are always served. Thread safe.
  */
 public final class PendingLogins {
+    /** How long a connection may stay without a login. */
+    private static final Duration TIME = Duration.ofSeconds(10);
+
     private final int most;
-    private final Duration time;
+    private final BooleanSupplier isRequired;
 
     /** The oldest first. */
     @GuardedBy("this")
@@ -33,22 +37,22 @@ public final class PendingLogins {
 
     /**
      * @param most the maximum number of connections that wait
-     * @param time that a client has for its login
+     * @param isRequired whether clients must log in
      */
-    public PendingLogins(int most, Duration time) {
+    public PendingLogins(int most, BooleanSupplier isRequired) {
         this.most = most;
-        this.time = time;
+        this.isRequired = isRequired;
     }
 
-    /**
-     * Adds a connection that was accepted.
-     *
-     * @param timer runs the timeout
-     */
-    public void add(Channel connection, EventExecutor timer) {
+    /** Adds an accepted connection, if its client must log in. The connection is registered with its event loop. */
+    public void add(Channel connection) {
+        if (!isRequired.getAsBoolean()) {
+            return;
+        }
         Ends ends = new Ends(connection.localAddress(), connection.remoteAddress());
         Waiting added = new Waiting(
-                connection, timer.schedule(() -> close(remove(ends)), time.toMillis(), TimeUnit.MILLISECONDS));
+                connection,
+                connection.eventLoop().schedule(() -> close(remove(ends)), TIME.toMillis(), TimeUnit.MILLISECONDS));
         Waiting oldest = null;
         synchronized (this) {
             waiting.put(ends, added);
@@ -73,13 +77,20 @@ public final class PendingLogins {
             synchronized (this) {
                 closed++;
             }
-            var unused = overdue.connection().close();
+            // Bypasses the handlers: that of gRPC would wait for open calls, which the client need never end.
+            ChannelHandlerContext first = overdue.connection().pipeline().firstContext();
+            var unused = first == null ? overdue.connection().close() : first.close();
         }
     }
 
     /** Removes a connection whose client has logged in. */
     public void loggedIn(SocketAddress local, SocketAddress remote) {
         var unused = remove(new Ends(local, remote));
+    }
+
+    /** Returns whether the client of a connection still has to log in. */
+    public synchronized boolean contains(Channel connection) {
+        return waiting.containsKey(new Ends(connection.localAddress(), connection.remoteAddress()));
     }
 
     public synchronized int count() {

@@ -1,4 +1,4 @@
-package io.millrace.broker.login;
+package io.millrace.broker.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,12 +6,11 @@ import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class PendingLoginsTest {
-    private final PendingLogins pending = new PendingLogins(2, Duration.ofSeconds(10));
+    private final PendingLogins pending = new PendingLogins(2, () -> true);
 
     private EmbeddedChannel connect(int port) {
         EmbeddedChannel connection = new EmbeddedChannel(DefaultChannelId.newInstance()) {
@@ -21,7 +20,7 @@ final class PendingLoginsTest {
             }
         };
         connection.freezeTime();
-        pending.add(connection, connection.eventLoop());
+        pending.add(connection);
         return connection;
     }
 

@@ -1,4 +1,4 @@
-package io.millrace.broker.http;
+package io.millrace.broker.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.net.InetAddress;

@@ -1,5 +1,7 @@
-package io.millrace.broker.http;
+package io.millrace.broker.net;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetAddress;
@@ -8,8 +10,11 @@ import java.util.List;
 /** Accepts connections while a {@link ConnectionLimit} allows it, and closes the others before anything is read from them. */
 public final class LimitedServerChannel extends NioServerSocketChannel {
     private final ConnectionLimit limit;
+    private final PendingLogins pending;
 
-    public LimitedServerChannel(ConnectionLimit limit) {
+    /** @param pending receives each accepted connection */
+    public LimitedServerChannel(ConnectionLimit limit, PendingLogins pending) {
+        this.pending = pending;
         this.limit = limit;
     }
 
@@ -23,6 +28,12 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
                     : connection.remoteAddress().getAddress();
             if (limit.open(address)) {
                 connection.closeFuture().addListener(closed -> limit.close(address));
+                connection.pipeline().addLast(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel registered) {
+                        pending.add(registered);
+                    }
+                });
             } else {
                 accepted.remove(before);
                 connection.unsafe().closeForcibly();
