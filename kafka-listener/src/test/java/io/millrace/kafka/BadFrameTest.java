@@ -1,8 +1,10 @@
 package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -73,6 +75,29 @@ class BadFrameTest {
         assertClosed(ByteBuffer.allocate(4).putInt(-1).array());
         assertClosed(request(999, 0));
         assertClosed(request(1, 99));
+    }
+
+    @Test
+    void closesAfterAFailedBatchThatHasNoResponse() throws Exception {
+        short produce = 0;
+        var request = Requests.request(
+                produce,
+                "{acks: 0, timeoutMs: 5000, topicData: [{name: 'absent', partitionData: [{index: 0, records: 1}]}]}");
+        try (Socket socket = connect()) {
+            assertThatExceptionOfType(EOFException.class)
+                    .isThrownBy(() -> Requests.ask(socket, produce, (short) 9, request));
+        }
+    }
+
+    /** The timeout of a partial request, 30 s, is longer than that of this socket. */
+    @Test
+    void theIdleTimeCountsAfterARequest(@TempDir Path other) throws Exception {
+        try (KafkaBroker impatient = KafkaBroker.start(other, "kafka.idle-time=2s");
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), impatient.port())) {
+            socket.setSoTimeout(20_000);
+            var unused = Requests.ask(socket, API_VERSIONS, (short) 0, Requests.request(API_VERSIONS, "{}"));
+            assertThat(socket.getInputStream().read()).isEqualTo(-1);
+        }
     }
 
     /** A newer client learns the versions of this broker, and asks again. */

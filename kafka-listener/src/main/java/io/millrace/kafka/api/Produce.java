@@ -8,6 +8,7 @@ import io.millrace.broker.produce.Appends.Received;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.call.DisconnectException;
 import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.fault.ErrorTable;
@@ -61,7 +62,23 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
             }
         }
         return CompletableFuture.allOf(parts.stream().map(Part::result).toArray(CompletableFuture[]::new))
-                .thenApply(done -> request.acks() == 0 ? null : response(parts, call.version()));
+                .thenApply(done -> request.acks() == 0 ? noResponse(parts) : response(parts, call.version()));
+    }
+
+    /**
+     * Ends the connection if a batch was not stored, as Kafka does. The producer then refreshes its metadata. Otherwise it
+     * would send to a former leader for minutes.
+     */
+    private static @Nullable ApiMessage noResponse(List<Part> parts) {
+        for (Part part : parts) {
+            short error = part.result().join().errorCode();
+            if (error != KafkaError.NONE) {
+                throw new DisconnectException(
+                        "a batch with acks=0 for partition " + part.partition() + " failed with Kafka's error code "
+                                + error + ". With acks=all the producer receives such errors.");
+            }
+        }
+        return null;
     }
 
     private static short refusal(ProduceRequestData request, short version) {

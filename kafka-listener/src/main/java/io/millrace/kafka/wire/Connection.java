@@ -9,6 +9,7 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.ApiVersions;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.call.DisconnectException;
 import io.millrace.kafka.api.call.SeenGaps;
 import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.fault.KafkaError;
@@ -161,6 +162,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 Frame frame = frames.poll();
                 if (frame != null) {
                     waiting.add(frame);
+                    expectFrame(context);
                     runNext(context);
                     continue;
                 }
@@ -373,7 +375,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     /** Closes the connection after a request without a response. Clients then repeat it on another connection. */
     private static void failed(ChannelHandlerContext context, Api api, Throwable failure) {
         Fault fault = Waiting.faultOf(failure, "");
-        if (fault.code() == ErrorCode.OVERLOADED) {
+        if (failure.getCause() instanceof DisconnectException end) {
+            refuse(context, String.valueOf(end.getMessage()));
+        } else if (fault.code() == ErrorCode.OVERLOADED) {
             refuse(context, fault.message());
         } else {
             LOG.error("A request of API {} failed by a bug", api.key(), failure);

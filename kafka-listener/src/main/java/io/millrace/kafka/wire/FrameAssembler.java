@@ -75,6 +75,9 @@ final class FrameAssembler {
         int part = Math.min(filling.length - filled, received.readableBytes());
         received.readBytes(filling, filled, part);
         filled += part;
+        if (!received.isReadable()) {
+            received = replaced(Unpooled.EMPTY_BUFFER); // an idle connection holds no buffer
+        }
         if (filled < filling.length) {
             return null;
         }
