@@ -40,10 +40,7 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     private final ScheduledExecutorService sweeper;
     private final AtomicBoolean isSweeping = new AtomicBoolean();
 
-    /** The progress of each peer's pushes to this broker, from the last two sweeps. */
-    private final Map<Integer, Pushes> pushes = new ConcurrentHashMap<>();
-
-    private record Pushes(long progress, boolean hasMoved) {}
+    private final PushActivity pushes = new PushActivity();
 
     private volatile @Nullable PeerStreams streams;
     private volatile IntConsumer onOrphaned = shard -> {};
@@ -132,15 +129,13 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
         PeerStreams peers = streams;
         if (peers != null) {
             for (int broker : peers.connected()) {
-                long now = peers.pushProgress(broker);
-                pushes.compute(broker, (id, last) -> new Pushes(now, last != null && last.progress() != now));
+                pushes.observe(broker, peers.pushProgress(broker), nanos.getAsLong());
             }
         }
     }
 
     private boolean isPushing(int broker) {
-        Pushes seen = pushes.get(broker);
-        return seen != null && seen.hasMoved();
+        return pushes.isActive(broker, nanos.getAsLong());
     }
 
     private void mend(ShardPayloads payloads) {
