@@ -93,6 +93,11 @@ final class MetadataFollower implements AutoCloseable {
                     }
 
                     @Override
+                    public ClusterImage shown() {
+                        return view.image();
+                    }
+
+                    @Override
                     public void ended() {
                         // The next check of the thread detects it.
                     }

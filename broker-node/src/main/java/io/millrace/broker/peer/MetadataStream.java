@@ -18,6 +18,9 @@ public final class MetadataStream implements StreamObserver<MetadataPart>, AutoC
         /** Shows the image, which is visible on this broker once this returns. */
         void image(ClusterImage image);
 
+        /** Returns the image that this broker shows, which may be that of its own replica. */
+        ClusterImage shown();
+
         void ended();
     }
 
@@ -73,6 +76,7 @@ public final class MetadataStream implements StreamObserver<MetadataPart>, AutoC
         ClusterImage image = parts.add(part);
         if (image != null) {
             listener.image(image);
+            parts.share(listener.shown());
             hasImage = true;
             say(image.version());
         }

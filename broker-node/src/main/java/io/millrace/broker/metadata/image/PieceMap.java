@@ -71,9 +71,19 @@ final class PieceMap<K, V> {
             Map<K, V> mine = pieces.get(i);
             Map<K, V> others = other.pieces.get(i);
             if (mine != others) {
-                Stream.concat(mine.keySet().stream(), others.keySet().stream())
-                        .filter(key -> !Objects.equals(mine.get(key), others.get(key)))
-                        .forEach(differing::add);
+                int common = 0;
+                for (Map.Entry<K, V> entry : mine.entrySet()) {
+                    V value = others.get(entry.getKey());
+                    common += value == null ? 0 : 1;
+                    if (!Objects.equals(entry.getValue(), value)) {
+                        differing.add(entry.getKey());
+                    }
+                }
+                if (common < others.size()) {
+                    others.keySet().stream()
+                            .filter(key -> !mine.containsKey(key))
+                            .forEach(differing::add);
+                }
             }
         }
         return differing;

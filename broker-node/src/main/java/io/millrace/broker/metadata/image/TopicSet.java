@@ -90,6 +90,13 @@ public final class TopicSet {
 
     /** Returns a copy in which this topic replaces the one with the same id. */
     public TopicSet with(Topic topic) {
+        Topic before = topics.get(topic.id());
+        if (before != null
+                && before.name().equals(topic.name())
+                && before.queues().keySet().equals(topic.queues().keySet())
+                && before.partitions().equals(topic.partitions())) {
+            return new TopicSet(topics.with(topic.id(), topic), names, queues, partitions);
+        }
         TopicSet others = without(topic.id());
         PieceMap<String, UUID> nextQueues = others.queues;
         for (String queue : topic.queues().keySet()) {

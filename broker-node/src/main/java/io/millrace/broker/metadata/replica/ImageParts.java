@@ -31,6 +31,9 @@ public final class ImageParts {
     private final List<MetadataPart> open = new ArrayList<>();
     private ClusterImage last = ClusterImage.EMPTY;
 
+    /** Equal to the topics of {@link #last}. */
+    private TopicSet lastTopics = TopicSet.EMPTY;
+
     /**
      * Returns the parts in order; the last one is marked.
      *
@@ -84,6 +87,17 @@ public final class ImageParts {
     }
 
     /**
+     * Continues from an image of this broker, if it has the version that the stream delivered last. The images of the
+     * stream and those of the broker's replica then share their topics. Otherwise both would be in memory, and each
+     * comparison between them would visit every topic.
+     */
+    public void share(ClusterImage local) {
+        if (local.version() == last.version()) {
+            lastTopics = local.topics();
+        }
+    }
+
+    /**
      * Adds a part. Returns the image that the part completes; null: more parts follow. A part of another version
      * discards the incomplete image.
      */
@@ -96,6 +110,7 @@ public final class ImageParts {
             return null;
         }
         last = join(List.copyOf(open));
+        lastTopics = last.topics();
         open.clear();
         return last;
     }
@@ -108,7 +123,7 @@ public final class ImageParts {
             throw new IllegalStateException("changes since version " + since + " came after version " + last.version());
         }
         ClusterImage before = since == 0 ? ClusterImage.EMPTY : last;
-        TopicSet topics = before.topics();
+        TopicSet topics = since == 0 ? TopicSet.EMPTY : lastTopics;
         for (ByteString gone : parts.get(0).getGoneTopicsList()) {
             topics = topics.without(IdBytes.id(gone));
         }

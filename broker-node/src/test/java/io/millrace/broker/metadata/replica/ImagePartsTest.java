@@ -55,11 +55,28 @@ class ImagePartsTest {
                 default -> random.nextBoolean() ? image.delete(id) : image.gone(id);
             };
             image = outcome instanceof Outcome.Changed changed ? changed.image() : image;
+            parts.share(image); // the own replica, which may be ahead
             if (image.version() > shown.version() && random.nextInt(3) == 0) {
                 assertThat(join(parts, ImageParts.split(image, shown))).isEqualTo(image);
                 shown = image;
             }
         }
+    }
+
+    @Test
+    void unchangedTopicsAreSharedWithTheOwnReplica() {
+        ClusterImage replica =
+                ClusterImageTest.changed(ClusterImageTest.formed(1).create(ClusterImageTest.topic(1, "old", 1)));
+        ClusterImage next = ClusterImageTest.changed(replica.create(ClusterImageTest.topic(2, "new", 1)));
+        ImageParts parts = new ImageParts();
+        var unused = join(parts, ImageParts.split(replica, ClusterImage.EMPTY));
+
+        parts.share(replica);
+
+        assertThat(join(parts, ImageParts.split(next, replica)))
+                .isEqualTo(next)
+                .extracting(image -> image.topic("old"))
+                .isSameAs(replica.topic("old"));
     }
 
     @Test
