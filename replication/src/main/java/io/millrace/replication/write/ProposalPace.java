@@ -11,16 +11,24 @@ package io.millrace.replication.write;
  * <p>A client with a bounded number of unanswered requests sends the next ones when an entry has answered it. A medium
  * entry waits for them, at most half of the time that an entry takes. This halves the number of entries, and costs no
  * throughput.
+ *
+ * <p>After a burst, the next entry waits only until about the same number of bytes has arrived again: such clients send
+ * no more until it is answered. It waits even if the shard is idle. Otherwise a command, such as the lease of the
+ * burst's records, would take an entry of its own, and the next burst would wait behind it.
  */
 final class ProposalPace {
     private static final int MOST = 8;
     private static final int SHARE = 2;
     private static final int WEIGHT = 8;
 
+    /** An entry with a payload of this size is a burst. */
+    static final int BURST_BYTES = 32 << 10;
+
     private final long leastNanos;
     private long entryNanos; // moving average of the duration of an entry
     private long proposedNanos;
     private long settledNanos;
+    private long expectedBytes = Long.MAX_VALUE;
     private boolean isLoaded;
 
     /** @param leastNanos minimum distance between small entries under load; the maximum distance is eight times this */
@@ -42,9 +50,23 @@ final class ProposalPace {
         entryNanos += (tookNanos - entryNanos) / WEIGHT;
     }
 
-    /** Ends the load: nothing is in flight, and nothing waits. */
+    /**
+     * Notes the size of the entry that was settled last.
+     *
+     * @param queuedBytes of the requests that arrived while it was in flight
+     */
+    void answered(long payloadBytes, long queuedBytes) {
+        expectedBytes = payloadBytes < BURST_BYTES ? Long.MAX_VALUE : queuedBytes + payloadBytes * 7 / 8;
+    }
+
+    /** Returns the size of the queue that ends a wait early; {@link Long#MAX_VALUE}: no burst is expected. */
+    long expectedBytes() {
+        return expectedBytes;
+    }
+
+    /** Notes that nothing is in flight, and nothing waits. That ends the load, unless a burst is expected. */
     void calm() {
-        isLoaded = false;
+        isLoaded &= expectedBytes != Long.MAX_VALUE;
     }
 
     /** Returns how much longer a small entry must wait; 0 or less: it may be proposed. */

@@ -283,6 +283,9 @@ public final class ShardWriter {
     private boolean awaitMore() throws InterruptedException {
         long bytes = queue.bytes();
         long enough = bytes < config.paceBytes() ? config.paceBytes() : 2L * config.paceBytes();
+        if (inFlight.isEmpty()) {
+            enough = Math.min(enough, pace.expectedBytes());
+        }
         if (bytes >= enough) {
             return false;
         }
@@ -527,6 +530,7 @@ public final class ShardWriter {
                 appliedEntry = Math.max(appliedEntry, number);
                 long now = nanoTime.getAsLong();
                 pace.settled(now, now - entry.proposedNanos());
+                pace.answered(entry.payloadBytes(), queue.bytes());
                 pauseNanos = 0;
             }
             entry.succeed(result);

@@ -51,6 +51,29 @@ class ProposalPaceTest {
     }
 
     @Test
+    void afterABurstAnIdleShardWaitsForTheNextOne() {
+        pace.proposed(1_000);
+        pace.settled(1_002, 2);
+        pace.answered(80_000, 500);
+        pace.calm();
+
+        assertThat(pace.expectedBytes()).isEqualTo(70_500);
+        assertThat(pace.smallLeftNanos(1_002)).isEqualTo(2);
+        assertThat(pace.smallLeftNanos(1_004)).as("if it does not arrive").isZero();
+    }
+
+    @Test
+    void aSmallEntryEndsTheBursts() {
+        pace.proposed(1_000);
+        pace.answered(80_000, 0);
+        pace.answered(ProposalPace.BURST_BYTES - 1, 0);
+        pace.calm();
+
+        assertThat(pace.expectedBytes()).isEqualTo(Long.MAX_VALUE);
+        assertThat(pace.smallLeftNanos(1_000)).isZero();
+    }
+
+    @Test
     void theFirstEntriesAfterAPauseDoNotWaitForAnOldOne() {
         pace.proposed(Long.MIN_VALUE + 5);
         assertThat(pace.mediumLeftNanos(Long.MIN_VALUE + 5)).isZero();
