@@ -52,10 +52,16 @@ public final class AmqpExchanges {
 
     // ---- routing
 
+    /** Returns a number that changes with every exchange, binding and queue. */
+    long version() {
+        return core.partitions().image().version();
+    }
+
+    @SuppressWarnings("ReferenceEquality") // equals would compare all bindings, for each message
     private RouteTable table() {
         ExchangeSet now = core.partitions().image().exchanges();
         Prepared before = prepared;
-        if (before.source().equals(now) && !before.exchanges().isEmpty()) {
+        if (before.source() == now && !before.exchanges().isEmpty()) {
             return before.table();
         }
         Map<String, One> exchanges = new HashMap<>();

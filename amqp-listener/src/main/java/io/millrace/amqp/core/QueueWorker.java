@@ -23,9 +23,6 @@ public final class QueueWorker {
     private static final int MOST_TRIES = 600;
     private static final int PAUSE_MILLIS = 100;
 
-    /** The minimum time between two requests with acks: about that between two entries of the log. */
-    private static final int ACK_MILLIS = 4;
-
     private final AmqpQueue queue;
     private final EventLoop loop;
     private final Client client;
@@ -34,10 +31,9 @@ public final class QueueWorker {
     /** The number of requests to settle messages that have no answer yet, or are to be repeated. */
     private int unanswered;
 
-    /** Acks that wait for the next request, since clients ack one by one. */
+    /** Acks that wait for the answers to earlier requests. Clients ack one by one, and one request carries all. */
     private final List<Held> acked = new ArrayList<>();
 
-    private boolean isPausing;
     private boolean isLeaving;
 
     /** Receives what the queue sends, on the connection's event loop. */
@@ -130,16 +126,8 @@ public final class QueueWorker {
 
     public void ack(Collection<Held> messages) {
         acked.addAll(messages);
-        if (!isPausing) {
-            ackOn();
-        }
-    }
-
-    private void ackOn() {
-        isPausing = !acked.isEmpty();
-        if (isPausing) {
+        if (unanswered == 0) {
             sendAcks();
-            var unused = loop.schedule(this::ackOn, ACK_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -256,6 +244,7 @@ public final class QueueWorker {
                     TimeUnit.MILLISECONDS);
         }
         unanswered--;
+        sendAcks();
         leaveIfDone();
     }
 }

@@ -3,6 +3,7 @@ package io.millrace.amqp.server;
 import io.millrace.amqp.core.AmqpQueue;
 import io.millrace.amqp.core.Message;
 import io.millrace.amqp.core.Publisher;
+import io.millrace.amqp.core.RouteCache;
 import io.millrace.amqp.route.RoutedMessage;
 import io.millrace.amqp.state.ContentAssembly;
 import io.millrace.amqp.state.Outstanding;
@@ -30,6 +31,7 @@ final class Publishes {
     private final Services services;
     private final int channel;
     private final Outstanding outstanding;
+    private final RouteCache routes;
     private final ContentAssembly assembly = new ContentAssembly();
     private BodyMemory.@Nullable Claim claim;
     private @Nullable ConfirmSender confirms;
@@ -44,6 +46,7 @@ final class Publishes {
         this.services = connection.services();
         this.channel = channel;
         this.outstanding = outstanding;
+        this.routes = new RouteCache(services.exchanges());
     }
 
     /** A message, and the queues that it goes to. */
@@ -131,7 +134,7 @@ final class Publishes {
             held.close();
             throw e;
         }
-        List<AmqpQueue> queues = services.exchanges().route(method.exchange(), new RoutedMessage(keys, read.headers()));
+        List<AmqpQueue> queues = routes.route(method.exchange(), new RoutedMessage(keys, read.headers()));
         Routed message = new Routed(content, read, queues, held);
         List<Routed> transaction = uncommitted;
         if (transaction != null) {

@@ -26,6 +26,9 @@ final class Subscriptions implements QueueWorker.Client {
     private static final int MOST_CONSUMERS = 1_000;
     private static final Set<String> NOT_SERVED = Set.of("x-priority", "x-stream-offset");
 
+    /** An estimate of the size of a delivery without its properties and body. */
+    private static final int FRAMING_BYTES = 192;
+
     private final Connection connection;
     private final int channel;
     private final Outstanding outstanding;
@@ -254,7 +257,13 @@ final class Subscriptions implements QueueWorker.Client {
     }
 
     private void send(Subscription subscription, List<Arrived> some) {
-        ByteBuf out = connection.socket().alloc().buffer();
+        int bytes = 0;
+        for (Arrived one : some) {
+            bytes += FRAMING_BYTES
+                    + one.message().properties().length
+                    + one.message().body().length;
+        }
+        ByteBuf out = connection.socket().alloc().buffer(bytes);
         for (Arrived one : some) {
             write(out, subscription, one);
         }
