@@ -21,7 +21,10 @@ public final class TlsOptions {
                     + " 'millrace cert create'. Else the variable MILLRACE_CA.")
     private @Nullable Path authorities;
 
-    @Option(names = "--cert", paramLabel = "FILE", description = "With TLS: a certificate to log in with. Needs --key.")
+    @Option(
+            names = "--cert",
+            paramLabel = "FILE",
+            description = "With TLS: a certificate to log in with. Needs --cert-key.")
     private @Nullable Path certificate;
 
     @Option(names = "--cert-key", paramLabel = "FILE", description = "The private key of --cert.")
