@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import io.millrace.replication.state.codec.CommandCodec;
 import io.millrace.replication.state.codec.FactsCodec;
 import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.queue.FirstLeases;
@@ -396,7 +397,20 @@ class FormatsTest {
                 .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build();
         io.millrace.internal.v1.ShardCommand empty = io.millrace.internal.v1.ShardCommand.getDefaultInstance();
+        var settled = known.toBuilder();
+        settled.addCommands(CommandCodec.encode(new ShardCommand.OnQueue(
+                new UUID(1, 1),
+                0,
+                new UUID(2, 2),
+                new QueueChange.Settle(
+                        List.of(new QueueChange.Settlement(Kind.ACK, 0, 5, 1, 0, "", RecordFacts.NONE)), 0))));
+        settled.getCommandsBuilder(known.getCommandsCount())
+                .getQueueBuilder()
+                .getSettleBuilder()
+                .getSettlementsBuilder(0)
+                .setUnknownFields(strange);
         List<io.millrace.internal.v1.EntryHeader> refused = List.of(
+                settled.build(),
                 known.toBuilder().setFormat(2).build(),
                 known.toBuilder().setFormat(0).build(),
                 known.toBuilder().setUnknownFields(strange).build(),
