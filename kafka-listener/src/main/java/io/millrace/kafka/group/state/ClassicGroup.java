@@ -258,6 +258,16 @@ public final class ClassicGroup {
         }
     }
 
+    /** Fails all waiting syncs, and renews the sessions of their members, which could send no heartbeats meanwhile. */
+    private void endSyncs(short error, long now) {
+        for (Seat one : members.all()) {
+            if (one.sync != Roster.NONE) {
+                one.heard(now);
+                endSync(one, error);
+            }
+        }
+    }
+
     private void wait(Seat seat, long request) {
         if (seat.join != Roster.NONE) {
             actions.add(Action.Joined.failed(seat.join, REBALANCE_IN_PROGRESS, seat.facts.id()));
@@ -271,7 +281,7 @@ public final class ClassicGroup {
         if (state == State.PREPARING) {
             return;
         }
-        members.all().forEach(one -> endSync(one, REBALANCE_IN_PROGRESS));
+        endSyncs(REBALANCE_IN_PROGRESS, now);
         assigning = 0;
         initialEnd = state == State.EMPTY ? now + members.rebalanceNanos() : 0;
         deadline = now + (state == State.EMPTY ? limits.initialDelayNanos() : members.rebalanceNanos());
@@ -415,7 +425,7 @@ public final class ClassicGroup {
         }
         assigning = 0;
         if (error != NONE) {
-            members.all().forEach(one -> endSync(one, error));
+            endSyncs(error, now);
             rebalance(now);
             return done();
         }

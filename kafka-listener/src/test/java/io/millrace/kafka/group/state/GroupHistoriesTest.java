@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 /**
  * Random histories of a group: clients join, leave and die, stores fail, coordinators are replaced. The clients behave
@@ -272,5 +273,24 @@ class GroupHistoriesTest {
             read.addAll(client.assigned);
         }
         assertThat(read).hasSize(clients.isEmpty() ? 0 : PARTITIONS).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aMemberOutlivesALeaderThatNeverSyncs() {
+        for (String id : List.of("leader", "follower")) {
+            var unused = group.join(new Join(++numbers, "consumer", member(new Client("")), id, false, true), 0);
+        }
+        long joined = TimeUnit.SECONDS.toNanos(1);
+        var unusedJoins = group.tick(joined);
+        int generation = group.generation();
+        assertThat(group.sync(++numbers, "follower", "", generation, "consumer", "range", Map.of(), joined))
+                .isEmpty();
+
+        long expired = joined + TimeUnit.SECONDS.toNanos(11);
+        var unusedSyncs = group.tick(expired);
+        var unusedRest = group.tick(expired + 1);
+
+        assertThat(group.heartbeat("follower", "", generation, expired + 1))
+                .isEqualTo(KafkaError.REBALANCE_IN_PROGRESS);
     }
 }
