@@ -23,6 +23,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
@@ -69,6 +70,11 @@ class AdminClientTest {
             assertThat(get(admin.listTopics().names())).containsExactly("orders");
             TopicDescription described =
                     of(get(admin.describeTopics(List.of("orders")).allTopicNames()), "orders");
+            assertThat(get(admin.describeTopics(TopicCollection.ofTopicIds(List.of(described.topicId())))
+                                    .allTopicIds())
+                            .values())
+                    .extracting(TopicDescription::name)
+                    .containsExactly("orders");
             assertThat(described.partitions())
                     .hasSize(3)
                     .allSatisfy(partition -> assertThat(partition.isr()).hasSize(1));

@@ -69,8 +69,13 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
                 .collect(Collectors.toSet());
     }
 
+    /** Kafka's Java client sends an empty name beside the id, other clients send none. */
+    private static boolean isById(MetadataRequestTopic wanted) {
+        return wanted.name() == null || KafkaCore.id(wanted.topicId()) != null;
+    }
+
     private @Nullable Topic topic(MetadataRequestTopic wanted) {
-        return wanted.name() == null
+        return isById(wanted)
                 ? core.image()
                         .topic(new UUID(
                                 wanted.topicId().getMostSignificantBits(),
@@ -79,7 +84,7 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
     }
 
     private boolean isMissing(MetadataRequestTopic topic) {
-        return topic.name() != null && core.image().topic(topic.name()) == null;
+        return !isById(topic) && core.image().topic(topic.name()) == null;
     }
 
     /** @param wanted null: all topics */
@@ -116,7 +121,7 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
             Call call, MetadataRequestTopic wanted, boolean creates, Map<Integer, Seats> seats) {
         String name = wanted.name();
         Topic topic;
-        if (name == null) {
+        if (isById(wanted)) {
             topic = topic(wanted);
             return topic == null || !isVisible(call, topic)
                     ? new MetadataResponseTopic().setTopicId(wanted.topicId()).setErrorCode(KafkaError.UNKNOWN_TOPIC_ID)
