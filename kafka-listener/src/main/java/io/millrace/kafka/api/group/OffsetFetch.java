@@ -2,6 +2,7 @@ package io.millrace.kafka.api.group;
 
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.error.FaultException;
@@ -104,25 +105,42 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
     private Found find(Call call, String group, @Nullable Map<String, List<Integer>> wanted) {
         try {
             long deadline = core.deadline(0);
+            ClusterImage image = image(group, wanted);
             Map<PartitionId, PositionStanding> known = new HashMap<>();
             core.core()
                     .groups()
                     .classic()
-                    .positions(call.caller(), group, shards(wanted), deadline)
+                    .positions(call.caller(), group, shards(image, wanted), deadline)
                     .forEach(one -> known.put(one.partition(), one));
-            return new Found(KafkaError.NONE, wanted == null ? committed(call, known) : requested(call, wanted, known));
+            return new Found(
+                    KafkaError.NONE,
+                    wanted == null ? committed(call, image, known) : requested(call, image, wanted, known));
         } catch (FaultException e) {
             return new Found(GroupFaults.code(e), Map.of());
         }
     }
 
-    private Set<Integer> shards(@Nullable Map<String, List<Integer>> wanted) {
+    /** Returns the metadata. If it lacks a wanted partition it must be current, or the client would reset its position. */
+    private ClusterImage image(String group, @Nullable Map<String, List<Integer>> wanted) {
+        ClusterImage image = core.image();
+        boolean isComplete = wanted != null
+                && wanted.entrySet().stream().allMatch(one -> {
+                    Topic topic = image.topic(one.getKey());
+                    return topic != null
+                            && one.getValue().stream()
+                                    .allMatch(number ->
+                                            number < topic.partitions().size());
+                });
+        return isComplete ? image : core.core().partitions().currentImage("group/" + group);
+    }
+
+    private Set<Integer> shards(ClusterImage image, @Nullable Map<String, List<Integer>> wanted) {
         if (wanted == null) {
             return new TreeSet<>(core.core().groups().classic().dataShards());
         }
         Set<Integer> shards = new HashSet<>();
         wanted.forEach((name, numbers) -> {
-            Topic topic = core.image().topic(name);
+            Topic topic = image.topic(name);
             for (int number : numbers) {
                 if (topic != null && number >= 0 && number < topic.partitions().size()) {
                     shards.add(topic.partitions().get(number).shard());
@@ -137,10 +155,10 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
     }
 
     private Map<String, List<OffsetFetchResponsePartitions>> committed(
-            Call call, Map<PartitionId, PositionStanding> known) {
+            Call call, ClusterImage image, Map<PartitionId, PositionStanding> known) {
         Map<String, List<OffsetFetchResponsePartitions>> topics = new TreeMap<>();
         known.forEach((id, position) -> {
-            Topic topic = core.image().topic(id.topic());
+            Topic topic = image.topic(id.topic());
             if (topic != null && position.commit().isCommitted() && isVisible(call, topic.name())) {
                 topics.computeIfAbsent(topic.name(), name -> new ArrayList<>()).add(partition(id.number(), position));
             }
@@ -149,7 +167,10 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
     }
 
     private Map<String, List<OffsetFetchResponsePartitions>> requested(
-            Call call, Map<String, List<Integer>> wanted, Map<PartitionId, PositionStanding> known) {
+            Call call,
+            ClusterImage image,
+            Map<String, List<Integer>> wanted,
+            Map<PartitionId, PositionStanding> known) {
         Map<String, List<OffsetFetchResponsePartitions>> topics = new TreeMap<>();
         wanted.forEach((name, numbers) -> {
             if (!isVisible(call, name)) {
@@ -161,7 +182,7 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
                                 .toList());
                 return;
             }
-            Topic topic = core.image().topic(name);
+            Topic topic = image.topic(name);
             topics.put(
                     name,
                     numbers.stream()
