@@ -21,6 +21,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
 import org.apache.kafka.common.serialization.IntegerSerializer;
 import org.junit.jupiter.api.AfterAll;
@@ -111,5 +113,36 @@ class ManyPartitionsTest {
             }
             assertThat(read).hasSize(PARTITIONS);
         }
+    }
+
+    /** One fetch reads 10,000 partitions. */
+    @Test
+    void partitionsBeyondTheLimitOfAFetchHaveTheirTurn() throws Exception {
+        try (Admin admin = Admin.create(broker.clientConfig())) {
+            admin.createTopics(List.of(new NewTopic("last", 1, (short) 1)))
+                    .all()
+                    .get();
+        }
+        FetchRequestData request = new FetchRequestData();
+        IntStream.range(0, TOPICS).forEach(topic -> request.topics().add(fetched("many-" + topic, PARTITIONS)));
+        request.topics().add(fetched("last", 1));
+
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+            long highWatermark = -1;
+            for (int i = 0; i < 3 && highWatermark < 0; i++) {
+                var response = (FetchResponseData) Requests.ask(socket, request.apiKey(), (short) 11, request);
+                highWatermark =
+                        response.responses().get(TOPICS).partitions().get(0).highWatermark();
+            }
+            assertThat(highWatermark).isZero();
+        }
+    }
+
+    private static FetchRequestData.FetchTopic fetched(String topic, int partitions) {
+        return new FetchRequestData.FetchTopic()
+                .setTopic(topic)
+                .setPartitions(IntStream.range(0, partitions)
+                        .mapToObj(number -> new FetchRequestData.FetchPartition().setPartition(number))
+                        .toList());
     }
 }

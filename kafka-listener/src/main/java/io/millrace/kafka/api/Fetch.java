@@ -12,9 +12,9 @@ import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.replication.PartitionStatus;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -48,30 +48,21 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
             return CompletableFuture.completedFuture(new FetchResponseData().setErrorCode(KafkaError.INVALID_REQUEST));
         }
         List<Wanted> all = new ArrayList<>();
-        List<FetchQuery.Part> parts = new ArrayList<>();
-        List<Wanted> read = new ArrayList<>();
+
         for (FetchTopic topic : request.topics()) {
             for (FetchPartition partition : topic.partitions()) {
                 long offset = call.gaps()
                         .after(topic.topic(), topic.topicId(), partition.partition(), partition.fetchOffset());
-                Wanted wanted = new Wanted(topic, partition, offset, epochError(call, topic, partition));
-                all.add(wanted);
-                if (wanted.error() == KafkaError.NONE && parts.size() < MAX_PARTITIONS) {
-                    read.add(wanted);
-                    parts.add(new FetchQuery.Part(
-                            KafkaCore.id(topic.topicId()),
-                            topic.topic() == null ? "" : topic.topic(),
-                            partition.partition(),
-                            offset,
-                            bounded(partition.partitionMaxBytes()),
-                            null));
-                }
+                all.add(new Wanted(topic, partition, offset, epochError(call, topic, partition)));
             }
         }
-        boolean hasError = read.size() < all.size();
+        List<Wanted> valid =
+                all.stream().filter(wanted -> wanted.error() == KafkaError.NONE).toList();
+        List<Wanted> read = limited(valid);
+        boolean hasError = valid.size() < all.size();
         int maxBytes = bounded(request.maxBytes());
         FetchQuery query = new FetchQuery(
-                parts,
+                read.stream().map(this::part).toList(),
                 Math.max(1, Math.min(request.minBytes(), maxBytes)),
                 maxBytes,
                 hasError || request.minBytes() <= 0
@@ -94,6 +85,27 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         return response;
     }
 
+    /** Returns the partitions that one fetch reads. Of too many, each fetch reads other ones. */
+    private static List<Wanted> limited(List<Wanted> valid) {
+        if (valid.size() <= MAX_PARTITIONS) {
+            return valid;
+        }
+        List<Wanted> shuffled = new ArrayList<>(valid);
+        Collections.shuffle(shuffled);
+        return shuffled.subList(0, MAX_PARTITIONS);
+    }
+
+    private FetchQuery.Part part(Wanted wanted) {
+        FetchTopic topic = wanted.topic();
+        return new FetchQuery.Part(
+                KafkaCore.id(topic.topicId()),
+                topic.topic() == null ? "" : topic.topic(),
+                wanted.partition().partition(),
+                wanted.offset(),
+                bounded(wanted.partition().partitionMaxBytes()),
+                null);
+    }
+
     /** Returns a future that completes when the session is readable. */
     private CompletableFuture<FetchSession> waited(Call call, FetchQuery query) {
         CompletableFuture<Void> readable = new CompletableFuture<>();
@@ -110,7 +122,8 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
             MemoryBudget.Grant grant,
             CompletableFuture<FetchResponseData> response) {
         try {
-            Map<Wanted, FetchAnswer> answers = new HashMap<>();
+            // By identity: the hash code of a topic includes all its partitions.
+            IdentityHashMap<Wanted, FetchAnswer> answers = new IdentityHashMap<>();
             long bytes = 0;
             for (FetchAnswer answer : session.read()) {
                 answers.put(read.get(answer.part()), answer);
@@ -127,9 +140,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         }
     }
 
-    private FetchResponseData response(Call call, List<Wanted> all, Map<Wanted, FetchAnswer> answers) {
+    private FetchResponseData response(Call call, List<Wanted> all, IdentityHashMap<Wanted, FetchAnswer> answers) {
         FetchResponseData response = new FetchResponseData();
-        Map<FetchTopic, FetchableTopicResponse> topics = new HashMap<>();
+        IdentityHashMap<FetchTopic, FetchableTopicResponse> topics = new IdentityHashMap<>();
         for (Wanted wanted : all) {
             FetchableTopicResponse topic = topics.computeIfAbsent(wanted.topic(), from -> {
                 FetchableTopicResponse made =

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The gaps at partition ends that one connection was told of. A client that ignores the batch without records, such as
  * kafkajs, asks for the same offset again. It then waits for records behind the gap, or it would ask without pause.
- * Thread safe.
+ * The request after that receives the gap again, since a client may have discarded the first response. Thread safe.
  */
 public final class SeenGaps {
     private static final int MAX_PARTITIONS = 10_000;
@@ -21,16 +21,8 @@ public final class SeenGaps {
 
     /** Returns the offset to read from: that of the request, or the end of the gap that it begins. */
     public long after(@Nullable String topic, Uuid topicId, int partition, long offset) {
-        Key key = new Key(topic, topicId, partition);
-        Gap gap = gaps.get(key);
-        if (gap == null) {
-            return offset;
-        }
-        if (gap.from() == offset) {
-            return gap.to();
-        }
-        gaps.remove(key);
-        return offset;
+        Gap gap = gaps.remove(new Key(topic, topicId, partition));
+        return gap != null && gap.from() == offset ? gap.to() : offset;
     }
 
     /** @param to the first offset after the gap */

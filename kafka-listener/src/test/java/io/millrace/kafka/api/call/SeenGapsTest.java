@@ -17,6 +17,9 @@ class SeenGapsTest {
         assertThat(after(5)).isEqualTo(5);
         gaps.told("t", Uuid.ZERO_UUID, 0, 5, 9);
         assertThat(after(5)).isEqualTo(9);
+        assertThat(after(5))
+                .as("the client may have discarded the response with the gap")
+                .isEqualTo(5);
         assertThat(gaps.after("t", Uuid.ZERO_UUID, 1, 5)).isEqualTo(5);
         gaps.told("t", Uuid.ZERO_UUID, 0, 5, 12);
         assertThat(after(5)).isEqualTo(12);
