@@ -24,7 +24,16 @@ done
 
 . integration-tests/show/common.sh
 BROKER=""
-trap '[ -z "$BROKER" ] || kill "$BROKER"; wait; rm -rf "$OUT"' EXIT
+end() { # stops the broker, or shows why it has ended
+  if [ -n "$BROKER" ] && ! kill "$BROKER" 2> /dev/null; then
+    wait "$BROKER"
+    echo "The broker had ended with exit code $?. The end of its log:"
+    tail -n 40 "$OUT/broker.txt"
+  fi
+  wait
+  rm -rf "$OUT"
+}
+trap end EXIT
 
 begin() { # a broker with default settings
   ./millrace broker --data "$OUT/data" --port 0 --http-port 0 --amqp-port 5672 --ready-file "$OUT/ready" > "$OUT/broker.txt" 2>&1 &

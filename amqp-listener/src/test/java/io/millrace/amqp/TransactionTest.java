@@ -141,6 +141,20 @@ final class TransactionTest {
 
     /** Without a limit, transactions that are never committed would use the memory that other messages wait for. */
     @Test
+    void aMessageForADeletedQueueIsDroppedWithoutAnError() throws Exception {
+        other.queueDeclare("tx-deleted", true, false, false, null);
+        other.queueDeclare("tx-kept", true, false, false, null);
+        channel.basicPublish("", "tx-deleted", new BasicProperties(), new byte[1]);
+        channel.basicPublish("", "tx-kept", new BasicProperties(), new byte[2]);
+        channel.basicQos(1); // its reply shows that both are routed
+
+        other.queueDelete("tx-deleted");
+        channel.txCommit();
+
+        assertThat(next("tx-kept").getBody()).hasSize(2);
+    }
+
+    @Test
     void aTransactionThatIsTooLargeEnds() throws Exception {
         other.queueDeclare("tx-large", true, false, false, null);
         byte[] body = new byte[1 << 20];

@@ -324,7 +324,7 @@ public final class AmqpQueues {
     public QueueWorker join(AmqpQueue queue, boolean exclusive, EventLoop loop, QueueWorker.Client client) {
         consumers.add(queue, exclusive);
         try {
-            return read(queue, loop, client);
+            return session(queue, loop, client, () -> autoDelete(queue));
         } catch (AmqpException e) {
             consumers.remove(queue);
             throw e;
@@ -333,19 +333,31 @@ public final class AmqpQueues {
 
     /** Starts a session that does not count as a consumer. */
     public QueueWorker read(AmqpQueue queue, EventLoop loop, QueueWorker.Client client) {
+        return session(queue, loop, client, () -> {});
+    }
+
+    private QueueWorker session(AmqpQueue queue, EventLoop loop, QueueWorker.Client client, Runnable onLeft) {
         try {
-            return new QueueWorker(queue, ways.workers(queue), loop, client);
+            return new QueueWorker(queue, ways.workers(queue), loop, client, onLeft);
         } catch (FaultException e) {
             throw Replies.of(e, queue.name());
         }
     }
 
-    /** Notes the end of a consumer. Deletes the queue if it was the last one, and the queue was declared so. */
+    /** Notes the end of a consumer. Its session lasts until the client has settled its messages. */
     public void left(AmqpQueue queue) {
-        if (consumers.remove(queue) && queue.declared().autoDelete()) {
+        consumers.remove(queue);
+    }
+
+    /** Deletes an auto-delete queue after the session of its last consumer. */
+    private void autoDelete(AmqpQueue queue) {
+        if (queue.declared().autoDelete()) {
             // A moment later, as the leader then knows that the consumer has left. Others may be at other brokers.
             CompletableFuture.delayedExecutor(LEAVE_MILLIS, TimeUnit.MILLISECONDS, calls)
-                    .execute(() -> deleteLater(queue, () -> ways.status(queue).reason() == QueueReason.NO_WORKERS));
+                    .execute(() -> deleteLater(
+                            queue,
+                            () -> consumers.of(queue.entry().id()) == 0
+                                    && ways.status(queue).reason() == QueueReason.NO_WORKERS));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.amqp.core;
 
+import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
@@ -40,6 +41,7 @@ final class BatchSender {
     private static final long NO_PRODUCER = -1;
 
     private final Target target;
+    private final MemoryBudget memory;
     private final EventLoop loop;
     private final InstantSource clock;
     private final LongSupplier nanos;
@@ -51,6 +53,10 @@ final class BatchSender {
      */
     private final Deque<Batch> inFlight = new ArrayDeque<>();
 
+    /** The next batch, which has its memory and is not sent yet. */
+    private @Nullable Batch prepared;
+
+    private boolean isPreparing;
     private int unanswered;
     private boolean isPlanned;
     private boolean isRepairing;
@@ -81,6 +87,7 @@ final class BatchSender {
     private static final class Batch {
         private final BatchBuilder records;
         private final List<Waiter> waiters;
+        private final MemoryBudget.Grant grant;
         private int sequence;
         private long deadlineNanos;
         private @Nullable Fault fault;
@@ -89,19 +96,21 @@ final class BatchSender {
         /** Whether all earlier batches were stored when it was sent last. */
         private boolean wasNext;
 
-        Batch(BatchBuilder records, List<Waiter> waiters, long deadlineNanos) {
+        Batch(BatchBuilder records, List<Waiter> waiters, MemoryBudget.Grant grant) {
             this.records = records;
             this.waiters = waiters;
-            this.deadlineNanos = deadlineNanos;
+            this.grant = grant;
         }
 
         void done(@Nullable Fault why) {
+            grant.close();
             waiters.forEach(waiter -> waiter.stored().accept(why));
         }
     }
 
-    BatchSender(Target target, EventLoop loop, InstantSource clock, LongSupplier nanos) {
+    BatchSender(Target target, MemoryBudget memory, EventLoop loop, InstantSource clock, LongSupplier nanos) {
         this.target = target;
+        this.memory = memory;
         this.loop = loop;
         this.clock = clock;
         this.nanos = nanos;
@@ -128,8 +137,14 @@ final class BatchSender {
     }
 
     private void next() {
-        while (!isRepairing && inFlight.size() < MOST_IN_FLIGHT && !waiting.isEmpty()) {
-            Batch batch = nextBatch();
+        while (!isRepairing && inFlight.size() < MOST_IN_FLIGHT) {
+            Batch batch = prepared;
+            if (batch == null) {
+                prepare();
+                return;
+            }
+            prepared = null;
+            batch.deadlineNanos = nanos.getAsLong() + TIMEOUT.toNanos();
             inFlight.add(batch);
             if (producer == NO_PRODUCER) {
                 isRepairing = true;
@@ -141,7 +156,12 @@ final class BatchSender {
         }
     }
 
-    private Batch nextBatch() {
+    /** Builds the next batch once there is memory for it, and continues. */
+    private void prepare() {
+        if (isPreparing || waiting.isEmpty()) {
+            return;
+        }
+        isPreparing = true;
         long bytes = BATCH_OVERHEAD;
         List<Waiter> some = new ArrayList<>();
         while (!waiting.isEmpty()
@@ -150,10 +170,15 @@ final class BatchSender {
             bytes += next.bytes();
             some.add(next);
         }
-        BatchBuilder records = new BatchBuilder((int) bytes);
-        long now = clock.millis();
-        some.forEach(waiter -> records.append(now, null, waiter.body(), waiter.headers()));
-        return new Batch(records, some, nanos.getAsLong() + TIMEOUT.toNanos());
+        int capacity = (int) bytes;
+        memory.take(MemoryBudget.Lane.APPEND, capacity, loop, grant -> {
+            BatchBuilder records = new BatchBuilder(capacity);
+            long now = clock.millis();
+            some.forEach(waiter -> records.append(now, null, waiter.body(), waiter.headers()));
+            prepared = new Batch(records, some, grant);
+            isPreparing = false;
+            next();
+        });
     }
 
     private void number(Batch batch) {

@@ -23,14 +23,10 @@ final class Consumers {
         });
     }
 
-    /** Returns whether this was the last one. */
-    boolean remove(AmqpQueue queue) {
-        return counts.compute(
-                        queue.entry().id(),
-                        (id, count) -> count == null || count.consumers() == 1
-                                ? null
-                                : new Count(count.consumers() - 1, false))
-                == null;
+    void remove(AmqpQueue queue) {
+        counts.computeIfPresent(
+                queue.entry().id(),
+                (id, count) -> count.consumers() == 1 ? null : new Count(count.consumers() - 1, false));
     }
 
     int of(UUID queue) {

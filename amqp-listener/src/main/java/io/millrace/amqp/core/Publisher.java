@@ -3,6 +3,7 @@ package io.millrace.amqp.core;
 import io.millrace.amqp.wire.Properties;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -29,6 +30,12 @@ public final class Publisher {
     private final Executor calls;
     private final InstantSource clock;
     private final LongSupplier nanos;
+    /**
+     * Limits the batches of all queues, since each queue copies a message. It is separate from the broker's budget, of which
+     * the waiting messages may hold all.
+     */
+    private final MemoryBudget batchMemory;
+
     private final FullQueues full = new FullQueues();
     private final Map<UUID, BatchSender> senders = new ConcurrentHashMap<>();
     private final Map<UUID, LengthGuard> guards = new ConcurrentHashMap<>();
@@ -37,6 +44,7 @@ public final class Publisher {
     public Publisher(
             Core core, QueueWays ways, EventLoopGroup loops, Executor calls, InstantSource clock, LongSupplier nanos) {
         this.core = core;
+        this.batchMemory = new MemoryBudget(core.budget().limitBytes(MemoryBudget.Lane.APPEND));
         this.ways = ways;
         this.loops = loops;
         this.calls = calls;
@@ -55,7 +63,7 @@ public final class Publisher {
         AtomicReference<@Nullable Fault> first = new AtomicReference<>();
         for (AmqpQueue queue : queues) {
             publish(queue, message, read, fault -> {
-                if (fault != null) {
+                if (fault != null && ways.exists(queue)) { // a deleted queue has dropped its messages
                     first.compareAndSet(null, fault);
                 }
                 if (open.decrementAndGet() == 0) {
@@ -74,7 +82,7 @@ public final class Publisher {
     private void publish(AmqpQueue queue, Message message, Properties read, Consumer<@Nullable Fault> stored) {
         UUID topic = queue.topic().id();
         BatchSender sender = senders.computeIfAbsent(
-                topic, id -> new BatchSender(new QueueTopic(queue.topic()), loops.next(), clock, nanos));
+                topic, id -> new BatchSender(new QueueTopic(queue.topic()), batchMemory, loops.next(), clock, nanos));
         if (queue.declared().refusesSurplus()) {
             guards.computeIfAbsent(topic, id -> new LengthGuard(queue, ways, loops.next(), calls))
                     .add(done -> sender.add(message.body(), message.headers(queue, read), done), stored);

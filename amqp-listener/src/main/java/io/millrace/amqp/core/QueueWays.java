@@ -161,7 +161,7 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
                 : atLeader(queue, () -> others.purge(leader(queue.topic()), queue.name(), deadline()));
     }
 
-    private boolean exists(AmqpQueue queue) {
+    boolean exists(AmqpQueue queue) {
         Topic topic = core.partitions().image().topic(queue.topic().id());
         QueueEntry entry = topic == null ? null : topic.queues().get(queue.name());
         return entry != null && entry.state() == QueueEntry.State.LIVE;

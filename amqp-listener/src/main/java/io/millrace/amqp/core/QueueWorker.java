@@ -27,6 +27,7 @@ public final class QueueWorker {
     private final EventLoop loop;
     private final Client client;
     private final LedSession session;
+    private final Runnable onLeft;
 
     /** The number of requests to settle messages that have no answer yet, or are to be repeated. */
     private int unanswered;
@@ -57,8 +58,12 @@ public final class QueueWorker {
         }
     }
 
-    /** @throws io.millrace.error.FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY */
-    QueueWorker(AmqpQueue queue, LedSession.Way way, EventLoop loop, Client client) {
+    /**
+     * @param onLeft called when the session has ended
+     * @throws io.millrace.error.FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY
+     */
+    QueueWorker(AmqpQueue queue, LedSession.Way way, EventLoop loop, Client client, Runnable onLeft) {
+        this.onLeft = onLeft;
         this.queue = queue;
         this.loop = loop;
         this.client = client;
@@ -121,6 +126,7 @@ public final class QueueWorker {
         if (isLeaving && unanswered == 0) {
             isLeaving = false;
             session.left();
+            onLeft.run();
         }
     }
 

@@ -51,7 +51,7 @@ final class BodyMemory {
     /** The memory of one message. */
     final class Claim {
         private final Share share;
-        private final long bytes;
+        private long bytes;
         private boolean isPartial = true;
         private boolean isClosed;
 
@@ -68,6 +68,12 @@ final class BodyMemory {
                 partial--;
                 partialBytes -= bytes;
             }
+        }
+
+        /** Sets the size of the complete message. If that overdraws the budget, the next messages wait. */
+        void settle(long total) {
+            share.change(total - bytes, 0);
+            bytes = total;
         }
 
         void close() {

@@ -126,8 +126,10 @@ final class ClientChannel {
         messages.flush();
     }
 
-    void extend() {
+    /** Extends leases, and ends idle sessions. Called every few seconds. */
+    void tick() {
         messages.extend();
+        gets.endIdle();
     }
 
     /** Cancels the consumers of queues that the client may not read any more. Others get their messages. */

@@ -33,6 +33,9 @@ final class HeldMessages {
     /** Sessions that have lost their messages. The client may still settle these, which has no effect. */
     private final Set<QueueWorker> revoked = new HashSet<>();
 
+    /** Messages without acks that wait for room in the socket. They are settled when they are written. */
+    private final Set<Held> unwritten = new HashSet<>();
+
     /** Acks that arrived since the last {@link #flush}. */
     private final Map<QueueWorker, List<Held>> acked = new LinkedHashMap<>();
 
@@ -59,10 +62,22 @@ final class HeldMessages {
     /** Returns the delivery tag of a message that goes to the client. */
     long add(Subscription subscription, Held message, boolean isAcked) {
         if (!isAcked) {
+            unwritten.add(message);
             return unacked.skip();
         }
         subscription.hold(1);
         return unacked.add(message);
+    }
+
+    /** Settles messages that the client does not ack, after their write has ended. */
+    void written(List<Held> messages, boolean isWritten) {
+        messages.forEach(unwritten::remove);
+        if (isWritten) {
+            ack(messages);
+            flush();
+        } else {
+            release(messages);
+        }
     }
 
     void ack(ClientMethod.Ack method) {
@@ -173,6 +188,7 @@ final class HeldMessages {
             ahead.returned(count);
             onRoom.accept(subscription);
         });
+        subscription.written(0, unsent.stream().mapToLong(Held::bytes).sum()); // returns their credit
     }
 
     /** Returns messages to their queues that the client has not got. */
@@ -255,6 +271,7 @@ final class HeldMessages {
     /** Extends the leases of all messages that the client has. */
     void extend() {
         each(held(unacked.all()), QueueWorker::extend);
+        each(held(unwritten), QueueWorker::extend);
         if (uncommitted != null) {
             uncommitted.forEach(one -> each(one.messages().values(), QueueWorker::extend));
         }

@@ -81,7 +81,7 @@ final class KeepAlive {
         } else if (now - writableNanos > stallTime.toNanos()) {
             connection.disconnect();
         }
-        connection.channels().forEach(ClientChannel::extend);
+        connection.channels().forEach(ClientChannel::tick);
     }
 
     void close() {

@@ -51,7 +51,21 @@ final class Publishes {
 
     /** A message, and the queues that it goes to. */
     private record Routed(
-            ContentAssembly.Content content, Properties read, List<AmqpQueue> queues, BodyMemory.Claim held) {}
+            ContentAssembly.Content content, Properties read, List<AmqpQueue> queues, BodyMemory.Claim held) {
+        /** An estimate of the objects of a message. */
+        private static final int MESSAGE_BYTES = 768;
+
+        /** An estimate of the further objects for each queue. */
+        private static final int QUEUE_BYTES = 256;
+
+        /** Returns the memory that the message takes. Its properties are there as bytes, and parsed. */
+        long bytes() {
+            return content.body().length
+                    + 4L * content.properties().length
+                    + MESSAGE_BYTES
+                    + (long) QUEUE_BYTES * queues.size();
+        }
+    }
 
     void select() {
         if (uncommitted != null) {
@@ -136,6 +150,7 @@ final class Publishes {
         }
         List<AmqpQueue> queues = routes.route(method.exchange(), new RoutedMessage(keys, read.headers()));
         Routed message = new Routed(content, read, queues, held);
+        held.settle(message.bytes());
         List<Routed> transaction = uncommitted;
         if (transaction != null) {
             add(transaction, message);
@@ -152,7 +167,7 @@ final class Publishes {
 
     private void add(List<Routed> transaction, Routed message) {
         try {
-            services.uncommitted().add(message.content().body().length);
+            services.uncommitted().add(message.bytes());
         } catch (AmqpException e) {
             message.held().close();
             throw e;
@@ -224,7 +239,7 @@ final class Publishes {
         }
         List<Routed> all = List.copyOf(transaction);
         transaction.clear();
-        all.forEach(message -> services.uncommitted().remove(message.content().body().length));
+        all.forEach(message -> services.uncommitted().remove(message.bytes()));
         return all;
     }
 

@@ -13,8 +13,10 @@ import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,9 @@ final class SingleGets implements QueueWorker.Client {
 
     /** When each queue was last reported as empty. */
     private final Map<QueueWorker, Long> emptyNanos = new HashMap<>();
+
+    /** The queues of the gets since the last {@link #endIdle}. */
+    private final Set<String> polled = new HashSet<>();
 
     private @Nullable Current current;
 
@@ -69,6 +74,7 @@ final class SingleGets implements QueueWorker.Client {
             messages.begin(begun);
             return begun;
         });
+        polled.add(name);
         long now = connection.services().nanos().getAsLong();
         Long empty = emptyNanos.get(reader.worker());
         boolean isSpinning = empty != null && now - empty < SPIN_NANOS;
@@ -163,12 +169,7 @@ final class SingleGets implements QueueWorker.Client {
                 connection.handshake().frame());
         var unused = connection.socket().writeAndFlush(out).addListener(written -> {
             if (!wanted.isAcked) {
-                if (written.isSuccess()) {
-                    messages.ack(List.of(one.held()));
-                    messages.flush();
-                } else {
-                    messages.release(List.of(one.held()));
-                }
+                messages.written(List.of(one.held()), written.isSuccess());
             }
         });
     }
@@ -186,6 +187,22 @@ final class SingleGets implements QueueWorker.Client {
     @Override
     public void settled(int count) {
         outstanding.done(count);
+    }
+
+    /** Ends the sessions without a get since the last call, so that their queues count as unused. */
+    void endIdle() {
+        if (!connection.isReading()) {
+            return; // a get may be in progress
+        }
+        Map.copyOf(readers).forEach((name, reader) -> {
+            if (!polled.contains(name)) {
+                ended(reader.worker());
+                if (reader.cancel()) {
+                    messages.leave(reader);
+                }
+            }
+        });
+        polled.clear();
     }
 
     void end() {

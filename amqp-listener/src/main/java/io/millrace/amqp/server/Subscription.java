@@ -66,8 +66,8 @@ final class Subscription {
     }
 
     /**
-     * Notes that messages have left for the client, and gives the queue their credit back: not for each message, since
-     * that costs a message between brokers and a turn of the queue.
+     * Notes that messages have left for the client or returned to the queue, and gives the queue their credit back: not
+     * for each message, since that costs a message between brokers and a turn of the queue.
      */
     void written(int messages, long bytes) {
         writtenMessages += ahead == null ? messages : 0;

@@ -297,12 +297,7 @@ final class Subscriptions implements QueueWorker.Client {
 
     private void written(Subscription subscription, List<Held> held, boolean isWritten) {
         if (!subscription.isAcked()) {
-            if (isWritten) {
-                messages.ack(held);
-                messages.flush();
-            } else {
-                messages.giveBack(held);
-            }
+            messages.written(held, isWritten);
         }
         if (!isEnded && !cancelled.contains(subscription) && !subscription.isOver()) {
             subscription.written(

@@ -10,8 +10,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * other. Thread safe.
  */
 public final class UncommittedBytes {
-    /** What a message needs beside its body. */
-    private static final int OVERHEAD = 1_024;
 
     private final AtomicLong used = new AtomicLong();
     private final long most;
@@ -21,11 +19,10 @@ public final class UncommittedBytes {
     }
 
     /** @throws AmqpException if there is no room for a message. One that is alone has room. */
-    void add(int bodyBytes) {
-        long bytes = (long) bodyBytes + OVERHEAD;
+    void add(long bytes) {
         long all = used.addAndGet(bytes);
         if (all > most && all > bytes) {
-            remove(bodyBytes);
+            remove(bytes);
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "the messages of all transactions that are not committed exceed " + most
@@ -33,7 +30,7 @@ public final class UncommittedBytes {
         }
     }
 
-    void remove(int bodyBytes) {
-        used.addAndGet(-(long) bodyBytes - OVERHEAD);
+    void remove(long bytes) {
+        used.addAndGet(-bytes);
     }
 }

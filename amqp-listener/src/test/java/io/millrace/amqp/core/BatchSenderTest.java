@@ -3,6 +3,7 @@ package io.millrace.amqp.core;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.core.MemoryBudget;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
@@ -26,8 +27,9 @@ import org.junit.jupiter.api.Test;
 final class BatchSenderTest {
     private final EmbeddedChannel socket = new EmbeddedChannel();
     private final Partition partition = new Partition();
+    private final MemoryBudget memory = new MemoryBudget(2 << 20);
     private final BatchSender sender =
-            new BatchSender(partition, socket.eventLoop(), InstantSource.system(), () -> partition.nanos);
+            new BatchSender(partition, memory, socket.eventLoop(), InstantSource.system(), () -> partition.nanos);
     private final List<Integer> confirmed = new ArrayList<>();
     private final List<Integer> failed = new ArrayList<>();
 
@@ -124,6 +126,23 @@ final class BatchSenderTest {
 
     private static List<Integer> numbers(int to) {
         return IntStream.range(0, to).boxed().toList();
+    }
+
+    @Test
+    void batchesWaitForTheMemoryOfOtherQueues() {
+        List<MemoryBudget.Grant> others = new ArrayList<>();
+        memory.take(MemoryBudget.Lane.APPEND, 1 << 20, Runnable::run, others::add);
+        publish(0, 5);
+        publish(5, 10);
+        assertThat(partition.arriving).isEmpty();
+
+        others.get(0).close();
+        socket.runPendingTasks();
+        store(0);
+        store(0);
+
+        assertThat(partition.stored).isEqualTo(numbers(10));
+        assertThat(memory.usedBytes(MemoryBudget.Lane.APPEND)).isZero();
     }
 
     @Test
