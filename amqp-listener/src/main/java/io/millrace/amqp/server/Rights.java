@@ -84,7 +84,10 @@ final class Rights {
             return List.of(exchange(Operation.WRITE, exchange));
         }
         // Without a routing key a dead letter goes to the queue that it names itself, which may be any.
-        return List.of(queue(Operation.WRITE, arguments.get(DEAD_LETTER_KEY) instanceof String key ? key : ""));
+        return List.of(
+                arguments.get(DEAD_LETTER_KEY) instanceof String key
+                        ? queue(Operation.WRITE, key)
+                        : new Right(Operation.WRITE, Resource.EVERY_QUEUE));
     }
 
     static List<Right> ofRoutes(Collection<String> queues) {

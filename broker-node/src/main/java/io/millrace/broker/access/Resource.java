@@ -10,6 +10,9 @@ import java.util.Locale;
 public record Resource(Kind kind, String name) {
     public static final Resource CLUSTER = new Resource(Kind.CLUSTER, "");
 
+    /** All queues at once: it needs a rule for all, and a rule that denies any of them denies it. No queue has this name. */
+    public static final Resource EVERY_QUEUE = queue("*");
+
     /** The names are part of the storage format. */
     public enum Kind {
         TOPIC,

@@ -1,5 +1,6 @@
 package io.millrace.broker.access;
 
+import com.google.common.net.InetAddresses;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -59,6 +60,19 @@ public record Rule(
         return name.isEmpty() && !isPrefix && kind != Resource.Kind.CLUSTER
                 ? "A rule for a " + kind.word() + " needs a name or a prefix."
                 : null;
+    }
+
+    /** Whether the rule applies to a client with this address. An IPv6 address has several spellings. */
+    boolean isFor(String client) {
+        return address.equals(ANY)
+                || address.equals(client)
+                || (address.contains(":") && canonical(address).equals(canonical(client)));
+    }
+
+    private static String canonical(String text) {
+        int zone = text.indexOf('%');
+        String bare = zone < 0 ? text : text.substring(0, zone);
+        return InetAddresses.isInetAddress(bare) ? InetAddresses.toAddrString(InetAddresses.forString(bare)) : text;
     }
 
     boolean matches(Resource resource) {

@@ -39,6 +39,10 @@ public final class Rules {
                             : byName.computeIfAbsent(
                                     new Resource(rule.kind(), rule.name()), resource -> new ArrayList<>()))
                     .add(rule);
+            if (rule.effect() == Rule.Effect.DENY && rule.kind() == Resource.Kind.QUEUE) {
+                byName.computeIfAbsent(Resource.EVERY_QUEUE, resource -> new ArrayList<>())
+                        .add(rule);
+            }
         }
     }
 
@@ -64,8 +68,7 @@ public final class Rules {
     }
 
     private Decision decideHere(Set<String> subjects, String address, Operation operation, Resource resource) {
-        Predicate<Rule> isForClient = rule -> subjects.contains(rule.subject())
-                && (rule.address().equals(Rule.ANY) || rule.address().equals(address));
+        Predicate<Rule> isForClient = rule -> subjects.contains(rule.subject()) && rule.isFor(address);
         Rule allowing = null;
         for (Rule rule : matching(resource)) {
             if (!isForClient.test(rule)) {

@@ -54,6 +54,27 @@ final class RulesTest {
         assertThat(allows(rules, Operation.READ, Resource.topic("new"))).isFalse();
     }
 
+    @Test
+    void anAddressMatchesInEverySpelling() {
+        Rules rules = new Rules(List.of(
+                new Rule(Rule.Effect.ALLOW, "*", "2001:DB8::7", Resource.Kind.TOPIC, "a", false, Operation.READ)));
+
+        assertThat(List.of("2001:db8:0:0:0:0:0:7", "2001:db8:0:0:0:0:0:7%2", "2001:db8:0:0:0:0:0:8", ADDRESS, ""))
+                .map(address -> rules.decide(Set.of("*"), address, Operation.READ, Resource.topic("a"))
+                        .isAllowed())
+                .containsExactly(true, true, false, false, false);
+    }
+
+    @Test
+    void oneDeniedQueueDeniesTheRightToEveryQueue() {
+        Rule all = rule(Rule.Effect.ALLOW, Operation.WRITE, Resource.Kind.QUEUE, "", true);
+        Rule deny = rule(Rule.Effect.DENY, Operation.WRITE, Resource.Kind.QUEUE, "payments", false);
+
+        assertThat(allows(List.of(all), Operation.WRITE, Resource.EVERY_QUEUE)).isTrue();
+        assertThat(allows(List.of(all, deny), Operation.WRITE, Resource.EVERY_QUEUE))
+                .isFalse();
+    }
+
     @Seeds(300)
     void decidesLikeASearchThroughAllRules(long seed) {
         Random random = new Random(seed);
