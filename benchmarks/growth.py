@@ -63,14 +63,18 @@ class Cluster:
             return c0 + (c1 - c0) * (moment - t0) / (t1 - t0)
         return at(end) - at(start)
 
-    def bench(self, *options):
-        """What `millrace bench produce` says, and the processor time of brokers and client together."""
+    def command(self, *words: object) -> str:
+        """Runs a command of `millrace` against the cluster, and returns its output."""
         bootstrap = ",".join(f"127.0.0.1:{17070 + i}" for i in range(1, self.brokers + 1))
-        run = subprocess.run([f"{self.home}/dist/millrace/millrace", "bench", "produce", "-b", bootstrap, "-o", "json", *self.options, *map(str, options)],
+        run = subprocess.run([f"{self.home}/dist/millrace/millrace", *map(str, words), "-b", bootstrap, *self.options],
                              stdin=subprocess.DEVNULL, capture_output=True, text=True)
         if run.returncode:
             raise RuntimeError(run.stderr.strip())
-        row = json.loads(run.stdout)
+        return run.stdout
+
+    def bench(self, *options, workload: str = "produce"):
+        """What `millrace bench` says, and the processor time of brokers and client together."""
+        row = json.loads(self.command("bench", workload, "-o", "json", *options))
         return {**row, "cpuSeconds": self.cpu_between(row["from"], row["to"]) + row["clientCpuSeconds"]}
 
     def __exit__(self, *_):

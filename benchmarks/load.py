@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Shows what appends cost at each load, from a trickle to as much as three brokers take: their latency, and the processor time of brokers and client for each GB.
 
-One cluster with default settings on this machine, which has run at full speed before.
+One cluster with default settings on this machine, which has run at full speed before. The last row replays those records.
 """
 import argparse
 
@@ -24,13 +24,16 @@ def main():
 
 
 def measure(cluster, options, name):
-    cluster.bench("--warm-up", 0, "--seconds", WARM_UP_SECONDS)
+    cluster.command("topic", "create", "replay", "--partitions", 6)
+    cluster.bench("--topic", "replay", "--warm-up", 0, "--seconds", WARM_UP_SECONDS)
     print(f"{name:4} {'offered':>8} {'MB/s':>8} {'p50 ms':>8} {'p99 ms':>8} {'CPU s/GB':>9} {'CPU s/s':>8}", flush=True)
     for load in [*options.loads, None]:
         rate = ["--rate", round(load * 1e6 / RECORD_BYTES)] if load else []
         row = cluster.bench("--record-bytes", RECORD_BYTES, "--warm-up", 5, "--seconds", options.seconds, *rate)
         cpu, latency = row["cpuSeconds"], row["latency"]
         print(f"{name:4} {load or 'all':>8} {row['megabytesPerSecond']:8.1f} {latency['p50']:8.1f} {latency['p99']:8.1f} {cpu / (row['bytes'] / 1e9):9.2f} {cpu / options.seconds:8.2f}", flush=True)
+    row = cluster.bench("replay", "--warm-up", 2, "--seconds", options.seconds, workload="consume")
+    print(f"{name:4} {'replay':>8} {row['megabytesPerSecond']:8.1f} {'':17} {row['cpuSeconds'] / (row['bytes'] / 1e9):9.2f}", flush=True)
 
 
 if __name__ == "__main__":
