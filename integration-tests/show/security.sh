@@ -177,7 +177,7 @@ fi
 if wanted 9; then
   title "9. Every call without rights; certificates and tokens of an identity provider; false brokers; calls for others; renewed certificates; clients that send halves or read nothing"
   tests "the broker's tests" '^(login renewal|certificate revocation|identity provider)|Tests run:.*Test$' broker-node \
-    "RightsTest,LoginTest,LoginRenewalTest,CertificateLoginTest,IdentityLoginTest,IdentityTokensTest,SecuredConsoleTest,SecuredClusterTest,ClusterTlsTest,PeerTlsTest,UnreadyCallsTest,EitherWayTest,PasswordChecksTest,RulesTest,FaultyClientsTest,OvereagerClientsTest,PagedAnswersTest" ""
+    "RightsTest,LoginTest,ConnectionsWithoutLoginTest,LoginRenewalTest,CertificateLoginTest,IdentityLoginTest,IdentityTokensTest,SecuredConsoleTest,SecuredClusterTest,ClusterTlsTest,PeerTlsTest,UnreadyCallsTest,EitherWayTest,PasswordChecksTest,RulesTest,FaultyClientsTest,OvereagerClientsTest,PagedAnswersTest" ""
 fi
 
 if wanted 10; then

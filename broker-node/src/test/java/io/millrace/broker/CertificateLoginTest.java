@@ -10,6 +10,7 @@ import io.millrace.broker.tls.TestCertificates;
 import io.millrace.tls.Identity;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.AlterUserRequest;
+import io.millrace.v1.CreateTokenRequest;
 import io.millrace.v1.CreateUserRequest;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -124,5 +125,15 @@ final class CertificateLoginTest {
         }
         assertThat(refusal(old)).isEqualTo(Status.Code.UNAUTHENTICATED);
         assertThat(user(next)).isEqualTo("sales");
+    }
+
+    @Test
+    void aUserWithCertificatesHasNoTokens() {
+        assertThatExceptionOfType(StatusRuntimeException.class)
+                .isThrownBy(() -> secured.access(secured.adminToken())
+                        .createToken(CreateTokenRequest.newBuilder()
+                                .setUser("billing")
+                                .build()))
+                .withMessageContaining("login method password");
     }
 }

@@ -138,4 +138,24 @@ final class IdentityLoginTest {
             assertThat(Instant.now()).isAfter(end.minusSeconds(1)); // a token has whole seconds
         }
     }
+
+    @Test
+    void aRenewalWithOtherRolesEndsTheStream() throws Exception {
+        Duration lifetime = Duration.ofHours(1);
+        var fetches = LoginRenewalTest.of("1", FetchServiceGrpc.newStub(secured.channel))
+                .withCallCredentials(SecuredBroker.bearer(token("lea", lifetime, "sales")));
+        try (TestCall<FetchRequest, FetchResponse> stream = new TestCall<>(fetches::fetch)) {
+            var unused = stream.send(FetchRequest.getDefaultInstance());
+
+            renew(token("lea", lifetime, "sales"));
+            assertThat(stream.send(FetchRequest.getDefaultInstance())).isNotNull();
+
+            renew(token("lea", lifetime));
+            assertThat(stream.failure()).isNotNull();
+        }
+    }
+
+    private static void renew(String token) {
+        var unused = LoginRenewalTest.of("1", secured.access(token)).whoAmI(WhoAmIRequest.getDefaultInstance());
+    }
 }

@@ -48,7 +48,7 @@ final class LoginRenewalTest {
     }
 
     /** Adds the value by which the broker recognizes the client. */
-    private static <S extends AbstractStub<S>> S of(String client, S stub) {
+    static <S extends AbstractStub<S>> S of(String client, S stub) {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("millrace-login", Metadata.ASCII_STRING_MARSHALLER), client);
         return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));

@@ -10,8 +10,12 @@ import io.millrace.v1.CreateUserRequest;
 import io.millrace.v1.ListTokensRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -151,5 +155,38 @@ final class SecuredConsoleTest {
                 .contains("<title>Millrace</title>");
         assertThat(call(origin(), LIST_TOPICS, "{}").statusCode()).isEqualTo(401);
         assertThat(call(origin(), "AccessService/WhoAmI", "{}").body()).contains("\"secured\":true");
+    }
+
+    @Test
+    void aStreamBringsNoRecordAfterTheEndOfItsLogin() throws Exception {
+        String admin = secured.adminToken();
+        String token = secured.user("eve");
+        secured.allow("eve", AccessOperation.ACCESS_READ, AccessResourceKind.ACCESS_TOPIC, "letters");
+        FutureTask<HttpResponse<String>> stream = new FutureTask<>(() -> secured.send(
+                "/api/millrace.v1.FetchService/Subscribe",
+                "{\"topic\":\"letters\",\"from\":{\"start\":true},\"limit\":1}",
+                "Authorization",
+                "Bearer " + token));
+        new Thread(stream).start();
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(20))
+                .untilAsserted(() -> assertThat(secured.send("/metrics", null, "Authorization", "Bearer " + admin)
+                                .body())
+                        .contains("millrace_fetch_waiting 1"));
+
+        assertThat(secured.http(
+                        "/api/millrace.v1.AccessService/RevokeToken",
+                        admin,
+                        "{\"id\":\"" + token.substring(4, 20) + "\"}"))
+                .isEqualTo(200);
+        assertThat(secured.http(
+                        "/api/millrace.v1.ProduceService/Publish",
+                        admin,
+                        "{\"topic\":\"letters\",\"records\":[{\"value\":\"c2VjcmV0\"}]}"))
+                .isEqualTo(200);
+
+        assertThat(stream.get(30, TimeUnit.SECONDS).body())
+                .contains("UNAUTHENTICATED")
+                .doesNotContain("c2VjcmV0");
     }
 }

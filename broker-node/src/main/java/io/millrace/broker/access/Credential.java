@@ -20,6 +20,11 @@ public sealed interface Credential {
         return Long.MAX_VALUE;
     }
 
+    /** Whether a newer proof of the same user carries the same rights. */
+    default boolean hasRightsOf(Credential next) {
+        return true;
+    }
+
     /** Returns the user whose rights the proof gives; null: there is none. */
     default @Nullable User user(String name, AccessImage image) {
         return image.user(name);
@@ -79,6 +84,13 @@ public sealed interface Credential {
         @Override
         public boolean isValid(String user, AccessImage image, long nowMillis) {
             return nowMillis < endMillis && user(user, image) != null;
+        }
+
+        @Override
+        public boolean hasRightsOf(Credential next) {
+            return next instanceof OfClaims claims
+                    && roles.equals(claims.roles)
+                    && isAdministrator == claims.isAdministrator;
         }
 
         /** A name belongs to one login method: the claims cannot name a user who logs in otherwise. */

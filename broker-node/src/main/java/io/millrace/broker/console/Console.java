@@ -156,9 +156,16 @@ public final class Console implements Consumer<HttpCall> {
             return;
         }
         Answer answer = new Answer(exchange, calls.isStream(method));
-        ErrorDetail error =
-                calls.call(method, broker, caller, new String(exchange.body(), StandardCharsets.UTF_8), answer);
-        answer.end(error);
+        JsonCalls.Sink whileLoggedIn = json -> {
+            sessions.requireValid(caller);
+            answer.take(json);
+        };
+        String request = new String(exchange.body(), StandardCharsets.UTF_8);
+        try {
+            answer.end(calls.call(method, broker, caller, request, calls.isStream(method) ? whileLoggedIn : answer));
+        } catch (FaultException e) {
+            answer.end(new FaultCodec(0).encode(e.fault()));
+        }
     }
 
     /** Answers once the password is checked, and needs no thread until then. The page receives no token. */

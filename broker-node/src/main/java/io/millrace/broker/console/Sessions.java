@@ -6,6 +6,7 @@ import io.millrace.broker.login.AccessAdmin;
 import io.millrace.broker.login.Logins;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -128,7 +129,18 @@ final class Sessions {
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             // a cookie from before the broker's last start
         }
-        throw Fault.of(ErrorCode.UNAUTHENTICATED, "", "The login has ended. Log in again.")
+        throw ended();
+    }
+
+    /** @throws FaultException UNAUTHENTICATED: the login of a caller was revoked, or has expired */
+    void requireValid(Caller caller) {
+        if (!logins.isValid(caller)) {
+            throw ended();
+        }
+    }
+
+    private static FaultException ended() {
+        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "The login has ended. Log in again.")
                 .asException();
     }
 }

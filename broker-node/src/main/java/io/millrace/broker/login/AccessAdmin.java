@@ -143,7 +143,12 @@ public final class AccessAdmin {
     /** @param lifetime zero: {@link #STANDARD_LIFETIME} */
     public NewToken createToken(Caller caller, String user, String name, Duration lifetime) {
         check(caller, Operation.CREATE, "tokens/" + user, user.equals(caller.user()));
-        var unused = known(user);
+        if (known(user).method() != User.Method.PASSWORD) {
+            // A token would outlive the revocation of a certificate, or of an account at the identity provider.
+            throw invalid(
+                    "user/" + user,
+                    "Only users with the login method password have tokens. Create one: millrace user create NAME --no-password");
+        }
         if (lifetime.isNegative() || lifetime.compareTo(MAX_LIFETIME) > 0 || name.length() > MAX_TOKEN_NAME) {
             throw invalid(
                     "user/" + user,

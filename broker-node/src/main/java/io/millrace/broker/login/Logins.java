@@ -156,7 +156,11 @@ public final class Logins {
         AccessImage image = access.image().get();
         Token token = image.tokens().get(text.id());
         User user = token == null ? null : image.user(token.user());
-        if (token == null || user == null || !token.hash().equals(text.hash()) || token.isExpired(clock.millis())) {
+        if (token == null
+                || user == null
+                || user.method() != User.Method.PASSWORD
+                || !token.hash().equals(text.hash())
+                || token.isExpired(clock.millis())) {
             throw refused();
         }
         return checked(user.name(), host, new Credential.OfToken(token.id(), token.expiresMillis()));

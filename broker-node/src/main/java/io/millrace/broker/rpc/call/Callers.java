@@ -12,6 +12,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Credential;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.UnreadyClients;
@@ -184,7 +185,13 @@ public final class Callers implements ServerInterceptor {
     private void renew(String login, Caller caller) {
         for (OpenStream stream : streams) {
             if (login.equals(stream.login()) && stream.caller().user().equals(caller.user())) {
-                stream.caller().login().renew(caller.login().credential());
+                Credential next = caller.login().credential();
+                if (stream.caller().login().credential().hasRightsOf(next)) {
+                    stream.caller().login().renew(next);
+                } else {
+                    // Other brokers keep the roles with which a forwarded stream began.
+                    stream.call().reset("the roles of the login have changed");
+                }
             }
         }
     }
