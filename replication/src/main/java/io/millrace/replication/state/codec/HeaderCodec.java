@@ -2,7 +2,6 @@ package io.millrace.replication.state.codec;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import io.millrace.internal.v1.SettleRecords;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.ShardCommand;
@@ -66,11 +65,6 @@ public final class HeaderCodec {
     /** Refuses unknown fields in the message and all nested messages. */
     static void refuseUnknownFieldsWithin(Message message) {
         refuseUnknownFields(message);
-        if (message instanceof SettleRecords settle) {
-            // The most frequent command, and the longest. Its settlements contain no messages, and need no reflection.
-            settle.getSettlementsList().forEach(HeaderCodec::refuseUnknownFields);
-            return;
-        }
         for (Object value : message.getAllFields().values()) {
             if (value instanceof Message part) {
                 refuseUnknownFieldsWithin(part);
