@@ -13,36 +13,17 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.util.Locale;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that break the protocol: each gets the protocol's error, and the broker continues to serve others. */
-final class BadClientTest {
+final class BadClientTest extends BrokerFixture {
     private static final String GREETING = "AMQP\0\0\u0009\u0001";
-
-    @TempDir
-    private static Path directory;
-
-    private static AmqpBroker broker;
 
     private Socket socket;
     private DataOutputStream out;
-
-    @BeforeAll
-    static void start() throws IOException {
-        broker = AmqpBroker.start(directory);
-    }
-
-    @AfterAll
-    static void stop() {
-        broker.close();
-    }
 
     @BeforeEach
     void connect() throws IOException {

@@ -9,7 +9,6 @@ import com.rabbitmq.client.Delivery;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -18,35 +17,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Consumers that pause, return messages, or end. */
-final class ConsumerLifeTest {
+final class ConsumerLifeTest extends BrokerFixture {
     private static final int SECONDS = 30;
-
-    @TempDir
-    private static Path directory;
-
-    private static AmqpBroker broker;
 
     private final BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
     private Connection connection;
     private Channel channel;
-
-    @BeforeAll
-    static void start() throws IOException {
-        broker = AmqpBroker.start(directory);
-    }
-
-    @AfterAll
-    static void stop() {
-        broker.close();
-    }
 
     @BeforeEach
     void connect() throws Exception {

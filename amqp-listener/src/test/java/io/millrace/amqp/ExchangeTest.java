@@ -13,7 +13,6 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.Return;
 import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,34 +24,16 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Exchanges, bindings, dead letters and limits, used by RabbitMQ's own Java client. */
-final class ExchangeTest {
+final class ExchangeTest extends BrokerFixture {
     private static final int SECONDS = 30;
-
-    @TempDir
-    private static Path directory;
-
-    private static AmqpBroker broker;
 
     private Connection connection;
     private Channel channel;
-
-    @BeforeAll
-    static void start() throws IOException {
-        broker = AmqpBroker.start(directory);
-    }
-
-    @AfterAll
-    static void stop() {
-        broker.close();
-    }
 
     @BeforeEach
     void connect() throws Exception {

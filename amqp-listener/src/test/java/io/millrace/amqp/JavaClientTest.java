@@ -13,7 +13,6 @@ import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.Return;
 import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,34 +21,16 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** RabbitMQ's own Java client, against a broker. */
-final class JavaClientTest {
+final class JavaClientTest extends BrokerFixture {
     private static final int SECONDS = 30;
-
-    @TempDir
-    private static Path directory;
-
-    private static AmqpBroker broker;
 
     private Connection connection;
     private Channel channel;
-
-    @BeforeAll
-    static void start() throws IOException {
-        broker = AmqpBroker.start(directory);
-    }
-
-    @AfterAll
-    static void stop() {
-        broker.close();
-    }
 
     @BeforeEach
     void connect() throws Exception {
