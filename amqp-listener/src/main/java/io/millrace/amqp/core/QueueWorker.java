@@ -138,6 +138,9 @@ public final class QueueWorker {
     }
 
     private void sendAcks() {
+        if (acked.isEmpty()) {
+            return;
+        }
         List<Held> all = List.copyOf(acked);
         acked.clear();
         settle(runs(all), count -> {});

@@ -208,14 +208,14 @@ final class HeldMessages {
     }
 
     /** Acks messages with the next {@link #flush}. */
-    void ack(Collection<Held> messages) {
+    private void ack(Collection<Held> messages) {
         outstanding.add(messages.size());
         messages.forEach(one ->
                 acked.computeIfAbsent(one.worker(), any -> new ArrayList<>()).add(one));
     }
 
     /** Returns messages to their queues. */
-    void giveBack(Collection<Held> messages) {
+    private void giveBack(Collection<Held> messages) {
         outstanding.add(messages.size());
         each(messages, (worker, some) -> worker.giveBack(some, List.of(), count -> {}));
     }

@@ -165,11 +165,6 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                 .setRecords(KafkaRecords.none());
         if (answer instanceof FetchAnswer.Failed failed) {
             fill(data, failed.status());
-            call.gaps()
-                    .forget(
-                            wanted.topic().topic(),
-                            wanted.topic().topicId(),
-                            wanted.partition().partition());
             if (failed.fault().detail() instanceof Fault.OffsetRange range) {
                 core.traffic()
                         .outOfRange(

@@ -76,8 +76,8 @@ public final class Callers implements ServerInterceptor {
             public Attributes transportReady(Attributes connection) {
                 ClientCertificate shown = ClientCertificate.of(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
                 if (shown.broker() != BrokerUri.NONE && isMember.test(shown)) {
-                    loggedIn(connection); // a broker's connection carries the calls of many clients, with and without
-                    // logins
+                    // A broker's connection carries the calls of many clients, with and without logins.
+                    loggedIn(connection);
                 }
                 return connection.toBuilder().set(CERTIFICATE, shown).build();
             }

@@ -31,8 +31,4 @@ public final class SeenGaps {
             gaps.put(new Key(topic, topicId, partition), new Gap(from, to));
         }
     }
-
-    public void forget(@Nullable String topic, Uuid topicId, int partition) {
-        gaps.remove(new Key(topic, topicId, partition));
-    }
 }
