@@ -10,8 +10,7 @@ package io.millrace.replication;
  * @param queueRequests maximum number of requests that wait for a proposal; beyond it, requests are refused as
  *     OVERLOADED
  * @param paceNanos minimum distance between small entries under load, during which they grow
- * @param paceBytes a smaller entry is small: it waits while another is in flight. An entry of twice this size never
- *     waits
+ * @param paceBytes a smaller entry is small: it waits while another is in flight. A larger one never waits
  * @param watchers maximum number of watches on all partitions together
  */
 public record ShardConfig(
@@ -24,7 +23,7 @@ public record ShardConfig(
         int paceBytes,
         int watchers) {
     public static final ShardConfig DEFAULT =
-            new ShardConfig(4 << 20, 1000, 2, 64L << 20, 50_000, 4_000_000, 1 << 20, 100_000);
+            new ShardConfig(4 << 20, 1000, 2, 64L << 20, 50_000, 4_000_000, 3 << 20, 100_000);
 
     public ShardConfig {
         if (entryBytes < 1

@@ -281,18 +281,11 @@ public final class ShardWriter {
      * ones. Returns whether it has waited.
      */
     private boolean awaitMore() throws InterruptedException {
-        long bytes = queue.bytes();
-        long enough = bytes < config.paceBytes() ? config.paceBytes() : 2L * config.paceBytes();
-        if (inFlight.isEmpty()) {
-            enough = Math.min(enough, pace.expectedBytes());
-        }
-        if (bytes >= enough) {
+        long enough = inFlight.isEmpty() ? Math.min(config.paceBytes(), pace.expectedBytes()) : config.paceBytes();
+        if (queue.bytes() >= enough) {
             return false;
         }
-        long now = nanoTime.getAsLong();
-        long left = bytes >= config.paceBytes()
-                ? pace.mediumLeftNanos(now)
-                : inFlight.isEmpty() ? pace.smallLeftNanos(now) : FOREVER;
+        long left = inFlight.isEmpty() ? pace.leftNanos(nanoTime.getAsLong()) : FOREVER;
         if (left <= 0) {
             return false;
         }
@@ -529,8 +522,7 @@ public final class ShardWriter {
                 ids.applied(number);
                 appliedEntry = Math.max(appliedEntry, number);
                 long now = nanoTime.getAsLong();
-                pace.settled(now, now - entry.proposedNanos());
-                pace.answered(entry.payloadBytes(), queue.bytes());
+                pace.settled(now, now - entry.proposedNanos(), entry.payloadBytes(), queue.bytes());
                 pauseNanos = 0;
             }
             entry.succeed(result);

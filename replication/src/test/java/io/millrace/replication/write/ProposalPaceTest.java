@@ -9,81 +9,81 @@ class ProposalPaceTest {
 
     @Test
     void whoComesToACalmShardDoesNotWait() {
-        assertThat(pace.smallLeftNanos(1_000)).isZero();
+        assertThat(pace.leftNanos(1_000)).isZero();
         pace.proposed(1_000);
-        pace.settled(1_002, 2);
+        pace.settled(1_002, 2, 0, 0);
         pace.calm();
-        assertThat(pace.smallLeftNanos(1_002)).isZero();
+        assertThat(pace.leftNanos(1_002)).isZero();
     }
 
     @Test
     void underLoadEntriesKeepADistance() {
         pace.proposed(1_000);
-        pace.settled(1_002, 2);
-        assertThat(pace.smallLeftNanos(1_002)).isEqualTo(2);
-        assertThat(pace.smallLeftNanos(1_004)).isZero();
+        pace.settled(1_002, 2, 0, 0);
+        assertThat(pace.leftNanos(1_002)).isEqualTo(2);
+        assertThat(pace.leftNanos(1_004)).isZero();
     }
 
     @Test
     void theDistanceGrowsWithWhatEntriesTakeUpToABound() {
         for (int i = 0; i < 100; i++) {
-            pace.settled(1_000, 80);
+            pace.settled(1_000, 80, 0, 0);
         }
         pace.proposed(1_000);
-        assertThat(pace.smallLeftNanos(1_000)).isEqualTo(32);
+        assertThat(pace.leftNanos(1_000)).isEqualTo(32);
         for (int i = 0; i < 100; i++) {
-            pace.settled(1_000, 1);
+            pace.settled(1_000, 1, 0, 0);
         }
-        assertThat(pace.smallLeftNanos(1_000)).isBetween(4L, 17L);
-    }
-
-    @Test
-    void aMediumEntryWaitsHalfOfTheTimeThatAnEntryTakes() {
-        assertThat(pace.mediumLeftNanos(1_000)).isZero();
-        for (int i = 0; i < 100; i++) {
-            pace.proposed(1_000);
-            pace.settled(1_100, 100);
-        }
-        assertThat(pace.mediumLeftNanos(1_100)).isBetween(40L, 50L);
-        assertThat(pace.mediumLeftNanos(1_150)).isNotPositive();
-        pace.calm();
-        assertThat(pace.mediumLeftNanos(1_100)).isZero();
+        assertThat(pace.leftNanos(1_000)).isBetween(4L, 17L);
     }
 
     @Test
     void afterABurstAnIdleShardWaitsForTheNextOne() {
-        pace.proposed(1_000);
-        pace.settled(1_002, 2);
-        pace.answered(80_000, 500);
+        settleMany(10, 80_000, 500);
         pace.calm();
 
         assertThat(pace.expectedBytes()).isEqualTo(70_500);
-        assertThat(pace.smallLeftNanos(1_002)).isEqualTo(2);
-        assertThat(pace.smallLeftNanos(1_004)).as("if it does not arrive").isZero();
+        assertThat(pace.leftNanos(1_000)).as("twice the duration of an entry").isEqualTo(6);
+        assertThat(pace.leftNanos(1_006)).as("if it does not arrive").isZero();
+    }
+
+    @Test
+    void aSteadyStreamWaitsForTheDurationOfAnEntry() {
+        settleMany(10, 80_000, 40_000);
+
+        assertThat(pace.leftNanos(1_000)).isEqualTo(3);
+    }
+
+    @Test
+    void theWaitForABurstBeginsWhenASlowEntryIsSettled() {
+        settleMany(800, 80_000, 0);
+
+        assertThat(pace.leftNanos(1_000)).isEqualTo(32);
     }
 
     @Test
     void aSmallEntryEndsTheBursts() {
-        pace.proposed(1_000);
-        pace.answered(80_000, 0);
-        pace.answered(ProposalPace.BURST_BYTES - 1, 0);
+        settleMany(10, 80_000, 0);
+        pace.settled(1_000, 10, ProposalPace.BURST_BYTES - 1, 0);
         pace.calm();
 
         assertThat(pace.expectedBytes()).isEqualTo(Long.MAX_VALUE);
-        assertThat(pace.smallLeftNanos(1_000)).isZero();
+        assertThat(pace.leftNanos(1_000)).isZero();
     }
 
-    @Test
-    void theFirstEntriesAfterAPauseDoNotWaitForAnOldOne() {
-        pace.proposed(Long.MIN_VALUE + 5);
-        assertThat(pace.mediumLeftNanos(Long.MIN_VALUE + 5)).isZero();
+    /** The moving average ends 7 below the duration, because it is an integer. */
+    private void settleMany(long tookNanos, long payloadBytes, long queuedBytes) {
+        for (int i = 0; i < 100; i++) {
+            pace.proposed(1_000 - tookNanos);
+            pace.settled(1_000, tookNanos, payloadBytes, queuedBytes);
+        }
     }
 
     @Test
     void noDistanceIsNoneWhateverEntriesTake() {
         ProposalPace none = new ProposalPace(0);
-        none.settled(1_000_000, 1_000_000);
+        none.settled(1_000_000, 1_000_000, 0, 0);
         none.proposed(5);
-        assertThat(none.smallLeftNanos(5)).isZero();
+        assertThat(none.leftNanos(5)).isZero();
     }
 }
