@@ -11,6 +11,9 @@ import javax.net.ssl.SSLSessionContext;
 /**
  * Uses the newest of several contexts for each new connection, so that certificates can change while the process runs.
  * Open connections keep the context that they began with. Thread safe.
+ *
+ * <p>Its engines are those that Netty creates for its own handlers. With the native library they decrypt all received
+ * records in one call and into one buffer. The engines of {@code newEngine} take one call and one buffer for each record.
  */
 public final class LiveSslContext extends SslContext {
     private final Supplier<SslContext> newest;
@@ -38,12 +41,12 @@ public final class LiveSslContext extends SslContext {
 
     @Override
     public SSLEngine newEngine(ByteBufAllocator allocator) {
-        return newest.get().newEngine(allocator);
+        return newest.get().newHandler(allocator).engine();
     }
 
     @Override
     public SSLEngine newEngine(ByteBufAllocator allocator, String peerHost, int peerPort) {
-        return newest.get().newEngine(allocator, peerHost, peerPort);
+        return newest.get().newHandler(allocator, peerHost, peerPort).engine();
     }
 
     @Override

@@ -228,8 +228,9 @@ public final class BrokerTls {
         if (isOn()) {
             connection
                     .pipeline()
-                    .addLast(new FirstByte(isTls ->
-                            isTls ? context.apply(credentials()).newHandler(connection.alloc()) : withoutTls.get()));
+                    .addLast(new FirstByte(isTls -> isTls
+                            ? BulkEncryption.handler(context.apply(credentials()), connection)
+                            : withoutTls.get()));
         }
     }
 }

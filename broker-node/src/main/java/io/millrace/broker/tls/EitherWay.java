@@ -58,7 +58,7 @@ final class EitherWay implements InternalProtocolNegotiator.ProtocolNegotiator {
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler connection) {
         return connections.adding(new FirstByte(isTls -> {
             if (isTls) {
-                return tls.newHandler(connection);
+                return BulkEncryption.after(tls.newHandler(connection));
             }
             plainCount.increment();
             ChannelHandler refused = refusal.get();

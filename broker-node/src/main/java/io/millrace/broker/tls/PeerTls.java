@@ -220,7 +220,7 @@ public final class PeerTls implements Wire {
             connections.add(channel);
             channel.pipeline().addLast(new FirstByte(isTls -> {
                 if (isTls) {
-                    return credentials().brokers().newHandler(channel.alloc());
+                    return BulkEncryption.handler(credentials().brokers(), channel);
                 }
                 plain.increment();
                 return isRequired() ? refusals.next() : null;
@@ -234,7 +234,7 @@ public final class PeerTls implements Wire {
             return;
         }
         connections.add(channel);
-        SslHandler tls = credentials().to(broker).newHandler(channel.alloc());
+        SslHandler tls = BulkEncryption.handler(credentials().to(broker), channel);
         FirstAnswer answer = new FirstAnswer(isTls -> tried(address, isTls), tls);
         tls.handshakeFuture().addListener(done -> {
             String why = done.isSuccess() || !answer.isTls() ? "" : reason(done.cause());
