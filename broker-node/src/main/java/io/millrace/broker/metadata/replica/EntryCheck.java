@@ -1,11 +1,9 @@
 package io.millrace.broker.metadata.replica;
 
-import com.google.protobuf.Message;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.internal.v1.CommandList;
 import io.millrace.internal.v1.MetadataEntry;
-import java.util.Collection;
-import java.util.List;
+import io.millrace.protocol.UnknownFields;
 import org.jspecify.annotations.Nullable;
 
 /** Detects entries of the metadata log that no broker of this release would write. Pure. */
@@ -23,6 +21,11 @@ final class EntryCheck {
      * because replicas decide by it.
      */
     static @Nullable String misunderstood(MetadataEntry entry) {
+        return misunderstood(new UnknownFields.Parsed<>(entry, UnknownFields.find(entry)));
+    }
+
+    static @Nullable String misunderstood(UnknownFields.Parsed<MetadataEntry> parsed) {
+        MetadataEntry entry = parsed.message();
         if (entry.getFormat() != EntryDecision.FORMAT) {
             return "format " + entry.getFormat() + " is unknown";
         }
@@ -32,7 +35,7 @@ final class EntryCheck {
         if (entry.getCommandCase() == MetadataEntry.CommandCase.LIST && !isList(entry.getList())) {
             return "its list is empty, or contains something else than commands";
         }
-        String unknown = unknownField(entry);
+        String unknown = parsed.unknown();
         return unknown == null ? null : unknown + " has a field that this broker does not know";
     }
 
@@ -56,21 +59,5 @@ final class EntryCheck {
         return formats > Formats.NEWEST
                 ? "the leader knows formats up to " + Formats.NEWEST + ", not " + formats
                 : null;
-    }
-
-    /** Returns the type of a message that contains an unknown field, at any depth; null: there is none. */
-    private static @Nullable String unknownField(Message message) {
-        if (!message.getUnknownFields().isEmpty()) {
-            return message.getDescriptorForType().getName();
-        }
-        for (Object value : message.getAllFields().values()) {
-            for (Object each : value instanceof Collection<?> all ? all : List.of(value)) {
-                String found = each instanceof Message inner ? unknownField(inner) : null;
-                if (found != null) {
-                    return found;
-                }
-            }
-        }
-        return null;
     }
 }

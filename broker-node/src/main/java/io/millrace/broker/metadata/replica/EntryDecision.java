@@ -15,6 +15,7 @@ import io.millrace.error.Fault;
 import io.millrace.internal.v1.AlterTopic;
 import io.millrace.internal.v1.BindingRow;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.protocol.UnknownFields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -42,13 +43,14 @@ final class EntryDecision {
 
     /** @throws IllegalStateException the cluster's formats are newer than this build, and so is the entry */
     static Decided decide(ClusterImage image, byte[] body) {
-        MetadataEntry entry;
+        UnknownFields.Parsed<MetadataEntry> parsed;
         try {
-            entry = MetadataEntry.parseFrom(body);
+            parsed = UnknownFields.parse(MetadataEntry.parser(), body);
         } catch (InvalidProtocolBufferException e) {
             return new Decided(List.of(new Outcome.Refused(invalid("it is no message of this kind"))), image, 0);
         }
-        String misunderstood = EntryCheck.misunderstood(entry);
+        MetadataEntry entry = parsed.message();
+        String misunderstood = EntryCheck.misunderstood(parsed);
         if (misunderstood != null && image.formats() > Formats.NEWEST) {
             throw new IllegalStateException("metadata: an entry needs formats " + image.formats()
                     + ", and this broker knows them up to " + Formats.NEWEST + " (" + misunderstood
@@ -80,9 +82,11 @@ final class EntryDecision {
      */
     static @Nullable Fault fault(ClusterImage image, MetadataEntry entry) {
         Fault misunderstood = misunderstood(entry);
-        if (misunderstood != null) {
-            return misunderstood;
-        }
+        return misunderstood == null ? commandFault(image, entry) : misunderstood;
+    }
+
+    /** Does the same for a command of an entry that this build understands. */
+    static @Nullable Fault commandFault(ClusterImage image, MetadataEntry entry) {
         String excess = EntryCheck.excess(entry);
         if (excess != null) {
             return invalid(excess);

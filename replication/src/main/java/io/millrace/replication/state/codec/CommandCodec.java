@@ -1,7 +1,7 @@
 package io.millrace.replication.state.codec;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
+import io.millrace.protocol.UnknownFields;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.ClaimPosition;
@@ -189,26 +189,31 @@ public final class CommandCodec {
     }
 
     public static ShardCommand decode(io.millrace.internal.v1.ShardCommand in) {
-        HeaderCodec.refuseUnknownFields(in);
+        HeaderCodec.refuseUnknownFields(UnknownFields.find(in));
+        return decodeKnown(in);
+    }
+
+    /** Decodes a command that has no unknown fields. */
+    static ShardCommand decodeKnown(io.millrace.internal.v1.ShardCommand in) {
         return switch (in.getCommandCase()) {
             case CREATE_PARTITIONS -> createPartitions(in.getCreatePartitions());
-            case DROP_PARTITIONS -> dropPartitions(known(in.getDropPartitions()));
+            case DROP_PARTITIONS -> dropPartitions(in.getDropPartitions());
             case CREATE_GROUP -> {
-                io.millrace.internal.v1.CreateGroup c = known(in.getCreateGroup());
+                io.millrace.internal.v1.CreateGroup c = in.getCreateGroup();
                 yield new CreateGroup(c.getName(), uuid(c.getGroupId()));
             }
-            case DROP_GROUP -> new DropGroup(uuid(known(in.getDropGroup()).getGroupId()));
+            case DROP_GROUP -> new DropGroup(uuid(in.getDropGroup().getGroupId()));
             case INIT_POSITION -> {
-                io.millrace.internal.v1.InitPosition c = known(in.getInitPosition());
+                io.millrace.internal.v1.InitPosition c = in.getInitPosition();
                 yield new InitPosition(c.getPartition(), uuid(c.getGroupId()), c.getPosition());
             }
             case CLAIM_POSITION -> {
-                io.millrace.internal.v1.ClaimPosition c = known(in.getClaimPosition());
+                io.millrace.internal.v1.ClaimPosition c = in.getClaimPosition();
                 yield new ClaimPosition(
                         c.getPartition(), uuid(c.getGroupId()), uuid(c.getMemberId()), c.getOwnerEpoch());
             }
             case COMMIT_POSITION -> {
-                io.millrace.internal.v1.CommitPosition c = known(in.getCommitPosition());
+                io.millrace.internal.v1.CommitPosition c = in.getCommitPosition();
                 yield new CommitPosition(
                         c.getPartition(),
                         uuid(c.getGroupId()),
@@ -219,12 +224,12 @@ public final class CommandCodec {
                         c.getChecked());
             }
             case SET_POSITION -> {
-                io.millrace.internal.v1.SetPosition c = known(in.getSetPosition());
+                io.millrace.internal.v1.SetPosition c = in.getSetPosition();
                 yield new SetPosition(c.getPartition(), uuid(c.getGroupId()), c.getOwnerEpoch(), c.getPosition());
             }
-            case RETIRE_GROUP -> new RetireGroup(uuid(known(in.getRetireGroup()).getGroupId()));
+            case RETIRE_GROUP -> new RetireGroup(uuid(in.getRetireGroup().getGroupId()));
             case SUBSCRIBE -> {
-                io.millrace.internal.v1.Subscribe c = known(in.getSubscribe());
+                io.millrace.internal.v1.Subscribe c = in.getSubscribe();
                 yield new Subscribe(
                         uuid(c.getGroupId()),
                         c.getSubscriptionsList().stream()
@@ -232,14 +237,14 @@ public final class CommandCodec {
                                 .toList());
             }
             case SET_OWNERS -> {
-                io.millrace.internal.v1.SetOwners c = known(in.getSetOwners());
+                io.millrace.internal.v1.SetOwners c = in.getSetOwners();
                 yield new SetOwners(
                         uuid(c.getGroupId()),
                         c.getOwnersList().stream().map(CommandCodec::owner).toList(),
                         c.getGoneList().stream().map(CommandCodec::partition).toList());
             }
             case NAME_INSTANCE -> {
-                io.millrace.internal.v1.NameInstance c = known(in.getNameInstance());
+                io.millrace.internal.v1.NameInstance c = in.getNameInstance();
                 yield new NameInstance(
                         uuid(c.getGroupId()),
                         c.getName(),
@@ -247,7 +252,7 @@ public final class CommandCodec {
                         c.getSessionMillis());
             }
             case PAUSE_PARTITIONS -> {
-                io.millrace.internal.v1.PausePartitions c = known(in.getPausePartitions());
+                io.millrace.internal.v1.PausePartitions c = in.getPausePartitions();
                 yield new PausePartitions(
                         uuid(c.getGroupId()),
                         c.getPartitionsList().stream()
@@ -255,37 +260,34 @@ public final class CommandCodec {
                                 .toList(),
                         c.getPaused());
             }
-            case PUT_MEMBERS -> putMembers(known(in.getPutMembers()));
+            case PUT_MEMBERS -> putMembers(in.getPutMembers());
             case STORE_POSITIONS -> {
-                io.millrace.internal.v1.StorePositions c = known(in.getStorePositions());
+                io.millrace.internal.v1.StorePositions c = in.getStorePositions();
                 yield new StorePositions(
                         uuid(c.getGroupId()),
                         c.getGeneration(),
                         c.getPositionsList().stream().map(CommandCodec::stored).toList());
             }
             case DROP_POSITIONS -> {
-                io.millrace.internal.v1.DropPositions c = known(in.getDropPositions());
+                io.millrace.internal.v1.DropPositions c = in.getDropPositions();
                 yield new DropPositions(
                         uuid(c.getGroupId()),
                         c.getPartitionsList().stream()
                                 .map(CommandCodec::partition)
                                 .toList());
             }
-            case EXPIRE_PRODUCERS -> expireProducers(known(in.getExpireProducers()));
+            case EXPIRE_PRODUCERS -> expireProducers(in.getExpireProducers());
             case QUEUE -> onQueue(in.getQueue());
-            case TAKE_SUMS -> new TakeSums(uuid(known(in.getTakeSums()).getId()));
-            case REPLACE_BATCHES -> replaceBatches(known(in.getReplaceBatches()));
+            case TAKE_SUMS -> new TakeSums(uuid(in.getTakeSums().getId()));
+            case REPLACE_BATCHES -> replaceBatches(in.getReplaceBatches());
             case MARK_COMPACTED -> {
-                io.millrace.internal.v1.MarkCompacted c = known(in.getMarkCompacted());
+                io.millrace.internal.v1.MarkCompacted c = in.getMarkCompacted();
                 yield new MarkCompacted(c.getPartition(), c.getTo(), c.getBytes(), c.getTombstonesBelow());
             }
-            case ORDER_ERASURE -> {
-                known(in.getOrderErasure());
-                yield new OrderErasure();
-            }
-            case FILL_LOG -> new FillLog(known(in.getFillLog()).getZeros().size());
+            case ORDER_ERASURE -> new OrderErasure();
+            case FILL_LOG -> new FillLog(in.getFillLog().getZeros().size());
             case TRIM_PARTITION -> {
-                io.millrace.internal.v1.TrimPartition c = known(in.getTrimPartition());
+                io.millrace.internal.v1.TrimPartition c = in.getTrimPartition();
                 yield new TrimPartition(partition(c.getPartition()), c.getLogStart());
             }
             case COMMAND_NOT_SET ->
@@ -293,13 +295,7 @@ public final class CommandCodec {
         };
     }
 
-    private static <M extends Message> M known(M message) {
-        HeaderCodec.refuseUnknownFields(message);
-        return message;
-    }
-
     private static OnQueue onQueue(io.millrace.internal.v1.QueueCommand in) {
-        HeaderCodec.refuseUnknownFieldsWithin(in);
         QueueChange change = QueueChangeCodec.decode(in);
         if (change == null) {
             throw new UnknownEntryException("a change of a queue that this version does not know");
@@ -309,10 +305,8 @@ public final class CommandCodec {
     }
 
     private static CreatePartitions createPartitions(io.millrace.internal.v1.CreatePartitions in) {
-        HeaderCodec.refuseUnknownFields(in);
         List<NewPartition> partitions = new ArrayList<>(in.getPartitionsCount());
         for (io.millrace.internal.v1.NewPartition made : in.getPartitionsList()) {
-            HeaderCodec.refuseUnknownFields(made);
             if (made.getNumber() < 0) {
                 throw new UnknownEntryException("partition number " + made.getNumber());
             }
@@ -332,7 +326,6 @@ public final class CommandCodec {
     private static ExpireProducers expireProducers(io.millrace.internal.v1.ExpireProducers in) {
         List<ProducerKey> producers = new ArrayList<>(in.getProducersCount());
         for (io.millrace.internal.v1.ProducerKey producer : in.getProducersList()) {
-            HeaderCodec.refuseUnknownFields(producer);
             producers.add(new ProducerKey(producer.getPartition(), producer.getProducerId()));
         }
         return new ExpireProducers(in.getBeforeMicros(), producers);
@@ -368,7 +361,6 @@ public final class CommandCodec {
     }
 
     private static Subscription subscription(io.millrace.internal.v1.Subscription in) {
-        HeaderCodec.refuseUnknownFields(in);
         Subscription.Start start = Subscription.Start.of(in.getStart());
         if (start == null) {
             throw new UnknownEntryException("a subscription with start " + in.getStart());
@@ -382,7 +374,6 @@ public final class CommandCodec {
     }
 
     private static NewOwner owner(io.millrace.internal.v1.NewOwner in) {
-        HeaderCodec.refuseUnknownFields(in);
         UUID owner = in.getOwner().isEmpty() ? null : uuid(in.getOwner());
         if (in.getEpoch() < (owner == null ? 0 : 1)) {
             throw new UnknownEntryException("an owner under epoch " + in.getEpoch());
@@ -398,7 +389,6 @@ public final class CommandCodec {
     }
 
     private static StoredPosition stored(io.millrace.internal.v1.StoredPosition in) {
-        HeaderCodec.refuseUnknownFields(in);
         return new StoredPosition(
                 partition(in.getPartition()), in.getPosition(), in.getLeaderEpoch(), in.getMetadata());
     }
@@ -411,7 +401,6 @@ public final class CommandCodec {
     }
 
     private static PartitionId partition(io.millrace.internal.v1.PartitionOfTopic in) {
-        HeaderCodec.refuseUnknownFields(in);
         if (in.getNumber() < 0) {
             throw new UnknownEntryException("partition number " + in.getNumber());
         }

@@ -1,13 +1,14 @@
 package io.millrace.replication.state.codec;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
+import io.millrace.protocol.UnknownFields;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the body of an entry: {@code millrace.internal.v1.EntryHeader}, format 1. An entry with a format,
@@ -33,44 +34,32 @@ public final class HeaderCodec {
     }
 
     public static EntryHeader decode(byte[] body) {
-        io.millrace.internal.v1.EntryHeader in;
+        UnknownFields.Parsed<io.millrace.internal.v1.EntryHeader> parsed;
         try {
-            in = io.millrace.internal.v1.EntryHeader.parseFrom(body);
+            parsed = UnknownFields.parse(io.millrace.internal.v1.EntryHeader.parser(), body);
         } catch (InvalidProtocolBufferException e) {
             throw new UnknownEntryException("not an entry header: " + e.getMessage(), e);
         }
+        io.millrace.internal.v1.EntryHeader in = parsed.message();
         if (in.getFormat() != FORMAT) {
             throw new UnknownEntryException("entry has format " + in.getFormat() + "; known is " + FORMAT);
         }
-        refuseUnknownFields(in);
+        refuseUnknownFields(parsed.unknown());
         List<AppendPart> parts = new ArrayList<>(in.getPartsCount());
         for (io.millrace.internal.v1.AppendPart part : in.getPartsList()) {
             parts.add(decode(part));
         }
         List<ShardCommand> commands = new ArrayList<>(in.getCommandsCount());
         for (io.millrace.internal.v1.ShardCommand command : in.getCommandsList()) {
-            commands.add(CommandCodec.decode(command));
+            commands.add(CommandCodec.decodeKnown(command));
         }
         return new EntryHeader(in.getTimeMicros(), parts, commands);
     }
 
-    static void refuseUnknownFields(Message message) {
-        if (!message.getUnknownFields().asMap().isEmpty()) {
-            throw new UnknownEntryException("unknown fields in "
-                    + message.getDescriptorForType().getName() + ": "
-                    + message.getUnknownFields().asMap().keySet());
-        }
-    }
-
-    /** Refuses unknown fields in the message and all nested messages. */
-    static void refuseUnknownFieldsWithin(Message message) {
-        refuseUnknownFields(message);
-        for (Object value : message.getAllFields().values()) {
-            if (value instanceof Message part) {
-                refuseUnknownFieldsWithin(part);
-            } else if (value instanceof List<?> list && !list.isEmpty() && list.get(0) instanceof Message) {
-                list.forEach(part -> refuseUnknownFieldsWithin((Message) part));
-            }
+    /** @param message the type of a message with unknown fields; null: there is none */
+    static void refuseUnknownFields(@Nullable String message) {
+        if (message != null) {
+            throw new UnknownEntryException("unknown fields in " + message);
         }
     }
 
@@ -95,7 +84,6 @@ public final class HeaderCodec {
     }
 
     private static AppendPart decode(io.millrace.internal.v1.AppendPart part) {
-        refuseUnknownFields(part);
         if ((short) part.getProducerEpoch() != part.getProducerEpoch()
                 || (part.getAttributes() & 0xffff) != part.getAttributes()
                 || part.getBaseOffset() < 0
