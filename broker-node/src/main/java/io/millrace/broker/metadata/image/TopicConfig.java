@@ -72,13 +72,19 @@ public record TopicConfig(
      */
     public static TopicConfig effective(Map<String, String> set, int limitBytes, Retention retention) {
         String bytes = set.get(MAX_BATCH_BYTES);
-        Timestamps timestamps = Timestamps.of(set.getOrDefault(TIMESTAMP_TYPE, Timestamps.CREATE_TIME.toString()));
         return new TopicConfig(
                 Math.min(limitBytes, bytes == null ? DEFAULT_BATCH_BYTES : Integer.parseInt(bytes)),
-                timestamps == null ? Timestamps.CREATE_TIME : timestamps,
+                timestamps(set),
                 Long.parseLong(set.getOrDefault(ID_WINDOW, "0")),
                 CleanupConfig.effective(set),
                 TopicRetention.effective(set, retention));
+    }
+
+    /** Returns the effective clock of timestamps where {@code set} was set. */
+    public static Timestamps timestamps(Map<String, String> set) {
+        String type = set.get(TIMESTAMP_TYPE);
+        Timestamps timestamps = type == null ? null : Timestamps.of(type);
+        return timestamps == null ? Timestamps.CREATE_TIME : timestamps;
     }
 
     /** Returns all keys with their values, as text. */

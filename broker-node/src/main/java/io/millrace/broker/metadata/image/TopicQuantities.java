@@ -5,12 +5,15 @@ import io.millrace.text.Sizes;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * Parses the sizes and durations in the settings of a topic. The last word of a key is the unit of its value. Users may
  * write values with other units. The metadata contains plain numbers, which every release reads. Pure.
  */
 public final class TopicQuantities {
+    private static final Pattern NUMBER = Pattern.compile("-?\\d+");
+
     private TopicQuantities() {}
 
     /**
@@ -39,7 +42,7 @@ public final class TopicQuantities {
     }
 
     private static String plain(String key, String value) {
-        if (value.matches("-?\\d+")) {
+        if (NUMBER.matcher(value).matches()) {
             return value;
         }
         if (key.endsWith(".bytes")) {

@@ -13,12 +13,19 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Commands that wait to be written to the metadata's log. One entry is written at a time, and the commands that arrive
  * meanwhile are the next one, since an entry costs much more than a command. Thread safe.
+ *
+ * <p>Callers that make many changes send the next one when they have their answer. So after an entry with many commands,
+ * the next entry waits briefly until about as many have arrived again. Otherwise the first caller would take an entry of
+ * its own, and the callers would split into groups that wait for each other.
  */
 final class CommandQueue {
     private static final int MOST_IN_ENTRY = 500;
@@ -28,6 +35,12 @@ final class CommandQueue {
 
     private static final int MOST_WAITING = 10_000;
 
+    /** An entry with this number of commands is a burst. */
+    private static final int BURST = 8;
+
+    /** Maximum wait for the next burst. */
+    private static final long BURST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
     /** The room that a command takes in an entry beside its own bytes. */
     private static final int COMMAND_OVERHEAD = 8;
 
@@ -35,6 +48,11 @@ final class CommandQueue {
     private final Executor executor;
     private final Queue<Waiting> waiting = new ArrayBlockingQueue<>(MOST_WAITING);
     private final AtomicBoolean isWriting = new AtomicBoolean();
+
+    /** The number of commands that ends the wait for the next burst; 0: none is expected. */
+    private volatile int expected;
+
+    private final Semaphore burstArrived = new Semaphore(0);
 
     /** Writes an entry, which is a command or a list of commands. */
     interface Log {
@@ -61,10 +79,30 @@ final class CommandQueue {
      * A command whose future is cancelled before its entry is written has no effect.
      */
     CompletableFuture<MetadataChange> add(MetadataEntry command) {
+        CompletableFuture<MetadataChange> change = enqueue(command);
+        wake();
+        return change;
+    }
+
+    /**
+     * Adds commands as {@link #add} does, for the same entry if they fit.
+     *
+     * @param check returns why a command is invalid; null: it is valid
+     */
+    List<CompletableFuture<MetadataChange>> addAll(
+            List<MetadataEntry> commands, Function<MetadataEntry, @Nullable Fault> check) {
+        List<CompletableFuture<MetadataChange>> changes = new ArrayList<>();
+        for (MetadataEntry command : commands) {
+            Fault invalid = check.apply(command);
+            changes.add(invalid == null ? enqueue(command) : CompletableFuture.failedFuture(invalid.asException()));
+        }
+        wake();
+        return changes;
+    }
+
+    private CompletableFuture<MetadataChange> enqueue(MetadataEntry command) {
         Waiting added = new Waiting(command, new CompletableFuture<>());
-        if (waiting.offer(added)) {
-            wake();
-        } else {
+        if (!waiting.offer(added)) {
             added.change()
                     .completeExceptionally(Fault.of(
                                     ErrorCode.OVERLOADED,
@@ -81,6 +119,9 @@ final class CommandQueue {
     }
 
     private void wake() {
+        if (expected > 0 && waiting.size() >= expected) {
+            burstArrived.release();
+        }
         if (!waiting.isEmpty() && isWriting.compareAndSet(false, true)) {
             try {
                 executor.execute(this::writeNext);
@@ -92,6 +133,7 @@ final class CommandQueue {
     }
 
     private void writeNext() {
+        awaitBurst();
         List<Waiting> some = take();
         if (some.isEmpty()) { // their callers have left
             written();
@@ -104,11 +146,24 @@ final class CommandQueue {
             entry = CompletableFuture.failedFuture(e);
         }
         var unused = entry.whenComplete((results, failure) -> {
+            expected = some.size() < BURST ? 0 : Math.min(MOST_IN_ENTRY, waiting.size() + some.size() * 7 / 8);
             written();
             for (int i = 0; i < some.size(); i++) {
                 complete(some.get(i).change(), results == null ? null : results.get(i), failure);
             }
         });
+    }
+
+    private void awaitBurst() {
+        burstArrived.drainPermits();
+        try {
+            if (waiting.size() < expected) {
+                var unused = burstArrived.tryAcquire(BURST_WAIT_NANOS, TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // the broker stops: the entry fails, or is the last one
+        }
+        expected = 0;
     }
 
     private void written() {

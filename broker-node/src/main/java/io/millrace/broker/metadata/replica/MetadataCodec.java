@@ -27,7 +27,6 @@ import io.millrace.internal.v1.TopicPlacement;
 import io.millrace.internal.v1.TopicRow;
 import io.millrace.internal.v1.TopicState;
 import io.millrace.internal.v1.TopicTimestamps;
-import io.millrace.replication.state.Retention;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -155,9 +154,7 @@ public final class MetadataCodec {
                 .setState(state(topic.state()))
                 .setPlacement(placement(topic.placement()))
                 .setTimestamps(
-                        TopicConfig.effective(topic.config(), Integer.MAX_VALUE, Retention.FOREVER)
-                                                .timestamps()
-                                        == TopicConfig.Timestamps.LOG_APPEND_TIME
+                        TopicConfig.timestamps(topic.config()) == TopicConfig.Timestamps.LOG_APPEND_TIME
                                 ? TopicTimestamps.LOG_APPEND_TIME
                                 : TopicTimestamps.CREATE_TIME)
                 .setReplication(topic.replication())

@@ -114,8 +114,15 @@ public final class MetadataReplica implements AutoCloseable {
     }
 
     private MetadataChange changeAll(List<MetadataEntry> wanted) {
-        List<CompletableFuture<MetadataChange>> submitted =
-                wanted.stream().map(command -> submit(command.toBuilder())).toList();
+        ClusterImage image = machine.image();
+        List<CompletableFuture<MetadataChange>> submitted;
+        if (image.formats() < Formats.SECOND) {
+            submitted =
+                    wanted.stream().map(command -> submit(command.toBuilder())).toList();
+        } else {
+            requireLeading();
+            submitted = commands.addAll(wanted, command -> EntryDecision.commandFault(image, command));
+        }
         long version = 0;
         List<Optional<Fault>> refusals = new ArrayList<>();
         for (CompletableFuture<MetadataChange> each : submitted) {

@@ -42,6 +42,11 @@ public final class LedTopics {
     /** Maximum number of topics of a shard that are handled together. */
     private static final int MOST_AT_ONCE = 500;
 
+    /** Topics that follow at least this number of others wait for more, since an entry costs much more than a command. */
+    private static final int MANY = 16;
+
+    private static final long GATHER_MILLIS = 250;
+
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final long PAUSE_MILLIS = 1_000;
 
@@ -132,12 +137,13 @@ public final class LedTopics {
         some.stream()
                 .filter(topic -> topic.state() == Topic.State.DELETING)
                 .forEach(topic -> steps.add(delete(shard, topic.id())));
+        long gatherMillis = some.size() < MANY || some.size() == MOST_AT_ONCE ? 0 : GATHER_MILLIS;
         var unused = CompletableFuture.allOf(steps.toArray(CompletableFuture[]::new))
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
                         LOG.debug("Shard {}: some new or deleted queues are left for the next attempt", id, failure);
                     }
-                    run(failure == null ? 0 : PAUSE_MILLIS, () -> {
+                    run(failure == null ? gatherMillis : PAUSE_MILLIS, () -> {
                         busy.remove(id);
                         follow();
                     });
@@ -163,8 +169,7 @@ public final class LedTopics {
         for (Topic topic : topics) {
             CompletableFuture<Boolean> made = created.thenApply(result -> true);
             for (QueueEntry queue : topic.queues().values()) {
-                OnQueue attach =
-                        new OnQueue(topic.id(), OnQueue.ALL, queue.id(), new QueueChange.Attach(queue.atStart()));
+                OnQueue attach = new OnQueue(topic.id(), 0, queue.id(), new QueueChange.Attach(queue.atStart()));
                 made = made.thenCombine(shard.execute(attach, deadline), (before, attached) -> true);
             }
             all.add(made.thenCompose(done -> changes.ready(topic.id()))
