@@ -24,8 +24,10 @@ import org.apache.kafka.common.requests.RequestUtils;
 
 /** Creates requests of Kafka's protocol from JSON, and sends them. */
 final class Requests {
-    /** A batch of the right length; its content does not matter to a client without rights. */
+    /** A batch with a valid header; its content does not matter to a client without rights. */
     private static final int BATCH_BYTES = 61;
+
+    private static final byte MAGIC = 2;
 
     private static final JsonMapper JSON = JsonMapper.builder()
             .enable(com.fasterxml.jackson.core.json.JsonReadFeature.ALLOW_UNQUOTED_FIELD_NAMES)
@@ -90,7 +92,8 @@ final class Requests {
         } else if (raw == Uuid.class) {
             return Uuid.fromString(json.asText());
         } else if (raw == BaseRecords.class) {
-            return KafkaRecords.of(ByteBuffer.allocate(BATCH_BYTES).putInt(8, BATCH_BYTES - 12));
+            return KafkaRecords.of(
+                    ByteBuffer.allocate(BATCH_BYTES).putInt(8, BATCH_BYTES - 12).put(16, MAGIC));
         } else if (raw == byte[].class) {
             return json.binaryValue();
         } else if (raw == boolean.class) {

@@ -9,11 +9,11 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.call.DisconnectException;
-import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.record.BatchHeader;
+import io.millrace.record.Compression;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.Appended;
 import io.millrace.replication.state.NewBatch;
@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
     private static final int FIRST_WITH_BATCHES = 3;
+    private static final int FIRST_WITH_ZSTD = 7;
     private static final int FIRST_WITH_LEADERS = 10;
     private static final int LENGTH_POSITION = 8;
     private static final int LENGTH_COUNTS_FROM = 12;
@@ -103,34 +104,32 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
         UUID id = KafkaCore.id(topic.topicId());
         String name = topic.name() == null ? "" : topic.name();
         try {
+            BatchHeader header = BatchHeader.read(batch, batch.position());
+            // Recorded before any refusal, so that the next batch cannot overtake this one.
+            boolean isFirst = header.isIdempotent() && call.unstored().send(name, data.index(), header);
+            if (header.compression() == Compression.ZSTD && call.version() < FIRST_WITH_ZSTD) {
+                return CompletableFuture.completedFuture(
+                        failed(data.index(), KafkaError.UNSUPPORTED_COMPRESSION_TYPE, null));
+            }
             Place place = core.core().partitions().placeToWrite(call.caller(), id, name, data.index());
-            return append(place, batch, call.unstored(), deadline)
-                    .handle((appended, failure) -> failure == null
-                            ? stored(data.index(), appended)
-                            : failed(data.index(), failure, id != null));
+            return core.core()
+                    .appends()
+                    .append(new Received(place, batch, NewBatch.ANY_END, isFirst), deadline)
+                    .handle((appended, failure) -> {
+                        if (failure != null) {
+                            return failed(data.index(), failure, id != null);
+                        }
+                        if (header.isIdempotent()) {
+                            call.unstored().stored(name, data.index(), header);
+                        }
+                        return stored(data.index(), appended);
+                    });
         } catch (FaultException e) {
             return CompletableFuture.completedFuture(failed(data.index(), e, id != null));
         } catch (InvalidBatchException e) {
             return CompletableFuture.completedFuture(
                     failed(data.index(), ErrorTable.code(e.code(), ErrorTable.Family.PRODUCE, false), e.getMessage()));
         }
-    }
-
-    private CompletableFuture<Appended> append(Place place, ByteBuffer batch, UnstoredBatches unstored, long deadline) {
-        BatchHeader header = BatchHeader.read(batch, batch.position());
-        if (!header.isIdempotent()) {
-            return core.core().appends().append(new Received(place, batch, NewBatch.ANY_END), deadline);
-        }
-        UUID topic = place.topic().id();
-        int partition = place.id().number();
-        boolean isFirst = unstored.send(topic, partition, header);
-        return core.core()
-                .appends()
-                .append(new Received(place, batch, NewBatch.ANY_END, isFirst), deadline)
-                .thenApply(appended -> {
-                    unstored.stored(topic, partition, header);
-                    return appended;
-                });
     }
 
     private static boolean isOneBatch(ByteBuffer bytes) {

@@ -1,13 +1,13 @@
 package io.millrace.kafka.api.call;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.record.BatchHeader;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 
 /**
  * The batches of idempotent producers that one connection sent and that are not stored: they are unanswered, or were
@@ -25,13 +25,20 @@ public final class UnstoredBatches {
     @GuardedBy("lock")
     private final Map<Key, Sent> producers = new HashMap<>();
 
-    private record Key(UUID topic, int partition, long producer) {}
+    private record Key(String topic, int partition, long producer) {}
 
     /** @param sequences in the order in which the batches were sent first */
     private record Sent(short epoch, Set<Integer> sequences) {}
 
-    /** Records a batch. Returns whether it is the first one of its producer that is not stored. */
-    public boolean send(UUID topic, int partition, BatchHeader batch) {
+    /**
+     * Records a batch. Returns whether it is the first one of its producer that is not stored.
+     *
+     * @param topic the name in the request, because this broker may not know the topic yet
+     */
+    public boolean send(String topic, int partition, BatchHeader batch) {
+        if (topic.length() > TopicName.MAX_LENGTH) {
+            return false; // no topic has this name, and the entry would be large
+        }
         synchronized (lock) {
             Key key = new Key(topic, partition, batch.producerId());
             Sent sent = producers.get(key);
@@ -50,12 +57,20 @@ public final class UnstoredBatches {
         }
     }
 
-    public void stored(UUID topic, int partition, BatchHeader batch) {
+    /** Removes a stored batch and those sent before it, which the client may have sent again to another leader. */
+    public void stored(String topic, int partition, BatchHeader batch) {
         synchronized (lock) {
             Key key = new Key(topic, partition, batch.producerId());
             Sent sent = producers.get(key);
-            if (sent != null && sent.epoch() == batch.producerEpoch()) {
-                sent.sequences().remove(batch.baseSequence());
+            if (sent != null
+                    && sent.epoch() == batch.producerEpoch()
+                    && sent.sequences().contains(batch.baseSequence())) {
+                Iterator<Integer> oldest = sent.sequences().iterator();
+                int removed;
+                do {
+                    removed = oldest.next();
+                    oldest.remove();
+                } while (removed != batch.baseSequence());
                 if (sent.sequences().isEmpty()) {
                     producers.remove(key);
                 }

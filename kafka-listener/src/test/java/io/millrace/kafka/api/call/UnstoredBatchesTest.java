@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
-import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class UnstoredBatchesTest {
-    private static final UUID TOPIC = new UUID(1, 2);
+    private static final String TOPIC = "t";
 
     private final UnstoredBatches unstored = new UnstoredBatches();
 
@@ -42,5 +41,21 @@ class UnstoredBatchesTest {
         assertThat(unstored.send(TOPIC, 1, batch(0, 3))).isTrue();
         assertThat(unstored.send(TOPIC, 0, batch(1, 0))).isTrue();
         assertThat(unstored.send(TOPIC, 0, batch(1, 1))).isFalse();
+    }
+
+    @Test
+    void aStoredBatchEndsTheWaitForEarlierOnes() {
+        assertThat(send(10)).isTrue(); // refused here, and stored by another leader
+        assertThat(send(20)).isFalse();
+        assertThat(send(21)).isFalse();
+        unstored.stored(TOPIC, 0, batch(0, 20));
+        assertThat(send(22)).isFalse();
+        assertThat(send(21)).isTrue();
+    }
+
+    @Test
+    void aNameThatNoTopicCanHaveIsNotRecorded() {
+        assertThat(unstored.send("t".repeat(249), 0, batch(0, 0))).isTrue();
+        assertThat(unstored.send("t".repeat(250), 0, batch(0, 0))).isFalse();
     }
 }
