@@ -139,6 +139,13 @@ final class KafkaToolsIT {
                 .contains("a group read 1000 records");
     }
 
+    @Test
+    void kafkajsRecoversFromAPositionOutOfRange() throws Exception {
+        require("test", "-d", PROGRAMS.resolve("node_modules").toString());
+        assertThat(run("", "node", PROGRAMS.resolve("kafkajs_reset.js").toString(), kafka))
+                .contains("resumed at offset 6");
+    }
+
     private static ConsumerRecord first(MillraceClient client, String topic) {
         try (Consumer consumer = client.newConsumer()) {
             consumer.assign(topic);

@@ -1,25 +1,43 @@
 package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.client.GroupScope;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.StartAt;
+import io.millrace.testing.FullStage;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.FencedInstanceIdException;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
@@ -139,5 +157,108 @@ class GroupClientTest {
         admin.deleteConsumerGroups(List.of("pair")).all().get();
         assertThat(admin.listGroups().all().get())
                 .noneMatch(one -> one.groupId().equals("pair"));
+    }
+
+    private static void pollUntil(List<KafkaConsumer<String, String>> consumers, Callable<Boolean> condition) {
+        await().atMost(Duration.ofSeconds(40))
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> {
+                    consumers.forEach(consumer -> consumer.poll(Duration.ofMillis(20)));
+                    return condition.call();
+                });
+    }
+
+    @Test
+    @FullStage
+    void aCooperativeMemberGivesUpOnlyThePartitionsThatMove() throws Exception {
+        topic("sticky", 4, 0);
+        Map<String, Object> config = Map.of("partition.assignment.strategy", CooperativeStickyAssignor.class.getName());
+        List<TopicPartition> revoked = new ArrayList<>();
+        try (KafkaConsumer<String, String> first = consumer("cooperative", config);
+                KafkaConsumer<String, String> second = consumer("cooperative", config)) {
+            first.subscribe(List.of("sticky"), new ConsumerRebalanceListener() {
+                @Override
+                public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+                    revoked.addAll(partitions);
+                }
+
+                @Override
+                public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+            });
+            pollUntil(List.of(first), () -> first.assignment().size() == 4);
+            second.subscribe(List.of("sticky"));
+            pollUntil(List.of(first, second), () -> second.assignment().size() == 2);
+            assertThat(revoked).containsExactlyInAnyOrderElementsOf(second.assignment());
+            assertThat(first.assignment()).hasSize(2).doesNotContainAnyElementsOf(revoked);
+        }
+    }
+
+    @Test
+    void aStaticMemberIsReplacedWithoutARebalanceAndFenced() throws Exception {
+        topic("static", 2, 0);
+        Map<String, Object> config = Map.of("group.instance.id", "a");
+        try (KafkaConsumer<String, String> other = consumer("instances", Map.of("group.instance.id", "b"));
+                KafkaConsumer<String, String> old = consumer("instances", config);
+                KafkaConsumer<String, String> successor = consumer("instances", config)) {
+            List.of(other, old, successor).forEach(consumer -> consumer.subscribe(List.of("static")));
+            pollUntil(
+                    List.of(other, old),
+                    () -> other.assignment().size() == 1 && old.assignment().size() == 1);
+            Set<TopicPartition> owned = old.assignment();
+            int generation = old.groupMetadata().generationId();
+
+            pollUntil(List.of(other, successor), () -> !successor.assignment().isEmpty());
+            assertThat(successor.assignment()).isEqualTo(owned);
+            assertThat(successor.groupMetadata().generationId()).isEqualTo(generation);
+            assertThat(other.groupMetadata().generationId()).isEqualTo(generation);
+            assertThatThrownBy(() -> pollUntil(List.of(old), () -> false))
+                    .isInstanceOf(FencedInstanceIdException.class);
+        }
+    }
+
+    /** Commits an offset for each partition of a topic. Java's client sends no negative offset, but kafkajs does. */
+    private static Errors commit(ConsumerGroupMetadata member, String topic, long... offsets) throws Exception {
+        List<String> partitions = new ArrayList<>();
+        for (long offset : offsets) {
+            partitions.add("{partitionIndex: " + partitions.size() + ", committedOffset: " + offset + "}");
+        }
+        ApiMessage request = Requests.request(
+                ApiKeys.OFFSET_COMMIT.id,
+                "{groupId: '" + member.groupId() + "', memberId: '" + member.memberId()
+                        + "', generationIdOrMemberEpoch: " + member.generationId() + ", topics: [{name: '" + topic
+                        + "', partitions: " + partitions + "}]}");
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+            socket.setSoTimeout(30_000);
+            var response = (OffsetCommitResponseData) Requests.ask(socket, request.apiKey(), (short) 9, request);
+            return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
+        }
+    }
+
+    private static Map<Integer, Long> committed(String group) throws Exception {
+        Map<Integer, Long> offsets = new HashMap<>();
+        admin.listConsumerGroupOffsets(group)
+                .partitionsToOffsetAndMetadata()
+                .get()
+                .forEach((partition, offset) -> offsets.put(partition.partition(), offset.offset()));
+        return offsets;
+    }
+
+    @Test
+    void aNegativeOffsetDeletesThePositionUnlessItWasResetSince() throws Exception {
+        topic("negative", 3, 9);
+        try (KafkaConsumer<String, String> consumer = consumer("forgetful", Map.of());
+                MillraceClient operator = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
+            consumer.subscribe(List.of("negative"));
+            read(consumer, 9);
+            consumer.commitSync();
+            ConsumerGroupMetadata member = consumer.groupMetadata();
+            assertThat(commit(member, "negative", -1, 2, -2)).isEqualTo(Errors.NONE);
+            assertThat(committed("forgetful")).isEqualTo(Map.of(1, 2L));
+            assertThat(commit(member, "negative", 3, 3, -2)).isEqualTo(Errors.NONE);
+
+            operator.groups().reset("forgetful", GroupScope.of("negative", List.of(0)), StartAt.offset(1));
+            assertThat(commit(member, "negative", -1)).isEqualTo(Errors.ILLEGAL_GENERATION);
+            assertThat(committed("forgetful")).isEqualTo(Map.of(0, 1L, 1, 3L));
+        }
     }
 }

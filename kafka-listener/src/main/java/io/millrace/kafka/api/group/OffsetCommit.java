@@ -24,7 +24,10 @@ import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
 
-/** Stores positions of a group. Its members commit, or programs that are no members while the group has none. */
+/**
+ * Stores positions of a group. Its members commit, or programs that are no members while the group has none. A negative
+ * offset deletes the position: kafkajs commits one to return to its reset policy.
+ */
 record OffsetCommit(KafkaCore core, Coordinator groups) implements Api.Handler<OffsetCommitRequestData> {
     @Override
     public CompletableFuture<OffsetCommitResponseData> answer(OffsetCommitRequestData request, Call call) {
