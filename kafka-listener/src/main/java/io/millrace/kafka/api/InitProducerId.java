@@ -18,7 +18,20 @@ record InitProducerId(KafkaCore core) implements Api.Handler<InitProducerIdReque
         return KafkaCore.run(core.calls(), () -> core.core().producerIds().next(call.caller()))
                 .handle((id, failure) -> failure == null
                         ? new InitProducerIdResponseData().setProducerId(id).setProducerEpoch((short) 0)
-                        : failed(ErrorTable.code(Waiting.faultOf(failure, "").code(), ErrorTable.Family.GROUP, false)));
+                        : failed(code(failure)));
+    }
+
+    /**
+     * Returns one code for all temporary faults, after which producers retry. After the other codes Java's producer
+     * looks for a transaction coordinator, and fails because it has no transactional id.
+     */
+    private static short code(Throwable failure) {
+        short code = ErrorTable.code(Waiting.faultOf(failure, "").code(), ErrorTable.Family.GROUP, false);
+        return switch (code) {
+            case KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE, KafkaError.REQUEST_TIMED_OUT ->
+                KafkaError.COORDINATOR_LOAD_IN_PROGRESS;
+            default -> code;
+        };
     }
 
     private static InitProducerIdResponseData failed(short error) {
