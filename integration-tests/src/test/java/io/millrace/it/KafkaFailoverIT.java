@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -66,6 +67,7 @@ class KafkaFailoverIT {
                     awaitAcksAfter(killed + TimeUnit.MILLISECONDS.toNanos(300));
                     System.out.printf(
                             "Leader %d killed: no acknowledgement for %d ms%n", leader, longestGap.get() / 1_000_000);
+                    assertToolsIgnore(leader, cluster.kafkaBootstrap());
                     cluster.repair();
                     cluster.awaitHealthy();
                 }
@@ -79,6 +81,16 @@ class KafkaFailoverIT {
         } finally {
             isOver.set(true);
             threads.shutdownNow();
+        }
+    }
+
+    /** The admin client asks each listed broker for its groups, so it fails if a dead broker is listed. */
+    private static void assertToolsIgnore(int dead, String bootstrap) throws Exception {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            assertThat(admin.listGroups().all().get(30, TimeUnit.SECONDS)).isEmpty();
+            assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
+                    .hasSize(2)
+                    .noneMatch(node -> node.id() == dead);
         }
     }
 

@@ -75,10 +75,22 @@ public record KafkaCore(
         return core.partitions().image();
     }
 
-    /** Returns the brokers that Kafka clients can reach. */
+    /** Returns the brokers that have this listener, also those that are down. */
     List<BrokerEntry> brokers() {
         return image().brokers().values().stream()
                 .filter(broker -> broker.state() != BrokerEntry.State.REMOVED && broker.listener(listener) != null)
+                .toList();
+    }
+
+    /**
+     * Returns the brokers that are up. Admin clients send some requests to each of them, and fail if one is down.
+     *
+     * @param leaders the brokers that the response names as leaders; clients need their addresses in any case
+     */
+    List<BrokerEntry> liveBrokers(Set<Integer> leaders) {
+        Set<Integer> reachable = health.glance().reachable();
+        return brokers().stream()
+                .filter(broker -> reachable.contains(broker.id()) || leaders.contains(broker.id()))
                 .toList();
     }
 

@@ -13,7 +13,9 @@ import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,7 +33,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns the brokers, and the topics with the leaders of their partitions. Creates a missing topic if the request
+ * Returns the live brokers, and the topics with the leaders of their partitions. Creates a missing topic if the request
  * allows it. Waits a moment for leaders that are being elected.
  */
 record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
@@ -91,7 +93,23 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
     private MetadataResponseData answer(Call call, @Nullable List<MetadataRequestTopic> wanted, boolean creates) {
         MetadataResponseData response =
                 new MetadataResponseData().setClusterId(core.clusterId()).setControllerId(core.controller());
-        for (BrokerEntry broker : core.brokers()) {
+        Map<Integer, Seats> seats = new HashMap<>();
+        if (wanted == null) {
+            core.image().topicsByName().stream()
+                    .filter(topic -> isVisible(call, topic))
+                    .forEach(topic -> response.topics().add(described(topic, seats)));
+        } else {
+            wanted.forEach(topic -> response.topics().add(find(call, topic, creates, seats)));
+        }
+        addBrokers(response, seats.values());
+        return response;
+    }
+
+    private void addBrokers(MetadataResponseData response, Collection<Seats> seats) {
+        Set<Integer> leaders = new HashSet<>();
+        leaders.add(response.controllerId());
+        seats.stream().map(Seats::leader).filter(Objects::nonNull).forEach(leader -> leaders.add(leader.broker()));
+        for (BrokerEntry broker : core.liveBrokers(leaders)) {
             BrokerEntry.Listener address = core.address(broker.id());
             if (address != null) {
                 response.brokers()
@@ -102,15 +120,6 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
                                 .setRack(broker.rack().isEmpty() ? null : broker.rack()));
             }
         }
-        Map<Integer, Seats> seats = new HashMap<>();
-        if (wanted == null) {
-            core.image().topicsByName().stream()
-                    .filter(topic -> isVisible(call, topic))
-                    .forEach(topic -> response.topics().add(described(topic, seats)));
-        } else {
-            wanted.forEach(topic -> response.topics().add(find(call, topic, creates, seats)));
-        }
-        return response;
     }
 
     private static boolean isVisible(Call call, Topic topic) {
