@@ -45,6 +45,11 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
             Place place = core.core().partitions().place(call.caller(), null, topic, wanted.partition());
             long end = place.status().logEnd();
             int current = core.led(place.topic(), wanted.partition()).epoch();
+            if (current == KafkaCore.NONE) {
+                return response.setErrorCode(KafkaError.NOT_LEADER_OR_FOLLOWER);
+            }
+            // Throws if this broker has lost the leadership meanwhile: the epoch may then be that of its successor.
+            var unused = core.core().partitions().place(place.topic(), wanted.partition());
             EpochStart found = end(place.shard().epochs(place.id()), wanted.leaderEpoch(), current, end);
             return response.setLeaderEpoch(found.leaderEpoch()).setEndOffset(found.firstOffset());
         } catch (FaultException e) {
@@ -60,9 +65,8 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
      * @param current the leader's own epoch, in which no record may have been written yet
      */
     static EpochStart end(List<EpochStart> epochs, int wanted, int current, long logEnd) {
-        EpochStart undefined = new EpochStart(KafkaCore.NONE, KafkaCore.NONE);
         if (wanted < 0 || wanted > current) {
-            return undefined;
+            return new EpochStart(KafkaCore.NONE, KafkaCore.NONE);
         }
         if (wanted == current) {
             return new EpochStart(wanted, logEnd);
@@ -74,6 +78,6 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
             }
             floor = epoch;
         }
-        return floor == null ? undefined : new EpochStart(floor.leaderEpoch(), logEnd);
+        return new EpochStart(floor == null ? wanted : floor.leaderEpoch(), logEnd);
     }
 }
