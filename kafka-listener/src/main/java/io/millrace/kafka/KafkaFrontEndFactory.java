@@ -10,6 +10,7 @@ import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.group.GroupApis;
@@ -188,7 +189,8 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                         around.tls(),
                         core.clientLogins(),
                         config.kafka().threads(),
-                        limits.connections(),
+                        new ConnectionLimit(
+                                "Kafka", limits.connections(), limits.connectionsPerAddress(), around.nanos()),
                         Math.max(LEAST_FRAME_BYTES, limits.maxBatchBytes() + FRAME_OVERHEAD_BYTES),
                         config.kafka().idleTime(),
                         limits.stallTime()),

@@ -45,7 +45,7 @@ public final class ConnectionLimit {
     }
 
     /** Counts a connection, which the caller {@link #close}s; false: it is one too many. */
-    boolean open(InetAddress address) {
+    public boolean open(InetAddress address) {
         synchronized (lock) {
             int ofAddress = open.getOrDefault(address, 0);
             if (all >= most || (mostPerAddress > 0 && ofAddress >= mostPerAddress)) {
@@ -59,7 +59,7 @@ public final class ConnectionLimit {
         }
     }
 
-    void close(InetAddress address) {
+    public void close(InetAddress address) {
         synchronized (lock) {
             all--;
             open.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);

@@ -2,6 +2,7 @@ package io.millrace.kafka.wire;
 
 import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.login.ClientLogins;
+import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -46,7 +47,7 @@ public final class KafkaServer implements AutoCloseable {
             BrokerTls tls,
             ClientLogins logins,
             int threads,
-            int maxConnections,
+            ConnectionLimit connections,
             int maxFrameBytes,
             Duration idleTime,
             Duration stallTime) {}
@@ -70,15 +71,17 @@ public final class KafkaServer implements AutoCloseable {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        if (connections.size() >= settings.maxConnections()) {
+                        InetSocketAddress client = channel.remoteAddress(); // null: it is closed already
+                        if (client == null || !settings.connections().open(client.getAddress())) {
                             var unused = channel.close();
                             return;
                         }
+                        channel.closeFuture()
+                                .addListener(closed -> settings.connections().close(client.getAddress()));
                         connections.add(channel);
                         settings.logins().accepted(channel);
                         settings.tls().accept(channel);
-                        ConnectionLogin login = new ConnectionLogin(
-                                settings.logins(), channel.remoteAddress().getAddress());
+                        ConnectionLogin login = new ConnectionLogin(settings.logins(), client.getAddress());
                         channel.pipeline()
                                 .addLast(
                                         new ChunkedWriteHandler(),
