@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +23,10 @@ public final class PasswordChecks {
     static final int FREE_FAILURES = 5;
     static final int MAX_WAIT_SECONDS = 5;
 
-    private static final int MAX_WAITING = 100;
+    static final int MAX_WAITING_PER_ADDRESS = 100;
+    static final int MAX_DELAYED_PER_ADDRESS = 10;
+
+    private static final int MAX_WAITING = 200;
     private static final int MAX_REMEMBERED = 10_000;
 
     /** The rounds of passwords that Millrace stores. */
@@ -42,7 +44,11 @@ public final class PasswordChecks {
             List.of(ScramVerifier.of(ScramVerifier.Mechanism.SCRAM_SHA_256, "unknown", new byte[16], ROUNDS)));
 
     private final ScheduledExecutorService threads;
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final CheckSlots prompt = new CheckSlots(MAX_WAITING, MAX_WAITING_PER_ADDRESS);
+
+    /** A delayed check holds its slot for seconds. So it takes none from the clients that have no failures. */
+    private final CheckSlots delayed = new CheckSlots(MAX_WAITING, MAX_DELAYED_PER_ADDRESS);
+
     private final Map<Origin, Integer> failures = new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1;
 
@@ -72,14 +78,15 @@ public final class PasswordChecks {
 
     /** Returns the result of another check of a user's password, which has its turn and its wait as any other. */
     CompletableFuture<Boolean> check(String name, String address, BooleanSupplier check) {
-        if (waiting.incrementAndGet() > MAX_WAITING) {
-            waiting.decrementAndGet();
+        Origin origin = new Origin(name.length() > MAX_NAME ? "" : name, address);
+        int waitSeconds = waitSeconds(origin);
+        CheckSlots slots = waitSeconds == 0 ? prompt : delayed;
+        if (!slots.take(address)) {
             return CompletableFuture.failedFuture(
                     Fault.of(ErrorCode.OVERLOADED, "", "Too many logins wait for their turn. Try again.")
                             .asException());
         }
         CompletableFuture<Boolean> result = new CompletableFuture<>();
-        Origin origin = new Origin(name.length() > MAX_NAME ? "" : name, address);
         var unused = threads.schedule(
                 () -> {
                     try {
@@ -89,10 +96,10 @@ public final class PasswordChecks {
                     } catch (RuntimeException e) {
                         result.completeExceptionally(e);
                     } finally {
-                        waiting.decrementAndGet();
+                        slots.release(address);
                     }
                 },
-                waitSeconds(origin),
+                waitSeconds,
                 TimeUnit.SECONDS);
         return result;
     }

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,11 +25,14 @@ final class PasswordChecksTest {
     /** The delay of each check, which runs at once. */
     private final List<Long> delays = new ArrayList<>();
 
+    /** Whether new checks stay in the queue. */
+    private boolean isHeld;
+
     private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(1) {
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
             delays.add(unit.toSeconds(delay));
-            return super.schedule(task, 0, unit);
+            return super.schedule(task, isHeld ? 1 : 0, TimeUnit.DAYS);
         }
     };
 
@@ -54,6 +58,37 @@ final class PasswordChecksTest {
         assertThat(check("right", "10.0.0.1")).isTrue();
         assertThat(check("right", "10.0.0.1")).isTrue();
         assertThat(delays).containsExactly(0L, 5L, 0L);
+    }
+
+    /** Begins many checks, and returns the number of those that got a slot. */
+    private long waitingOfMany(String address) {
+        isHeld = true;
+        long waiting = IntStream.range(0, 1_000)
+                .filter(i -> !checks.check("ann", address, () -> false).isDone())
+                .count();
+        isHeld = false;
+        return waiting;
+    }
+
+    @Test
+    void delayedChecksTakeNoSlotsFromOtherClients() {
+        for (int host = 1; host <= 30; host++) {
+            String address = "10.0.1." + host;
+            for (int i = 0; i < PasswordChecks.FREE_FAILURES; i++) {
+                assertThat(checks.check("ann", address, () -> false).join()).isFalse();
+            }
+            assertThat(waitingOfMany(address)).isLessThanOrEqualTo(PasswordChecks.MAX_DELAYED_PER_ADDRESS);
+        }
+        assertThat(check("right", "10.0.0.2")).isTrue();
+        assertThat(checks.check("bob", "10.0.1.1", () -> true).join())
+                .as("another user at the same address")
+                .isTrue();
+    }
+
+    @Test
+    void oneAddressDoesNotTakeAllSlots() {
+        assertThat(waitingOfMany("10.0.0.1")).isEqualTo(PasswordChecks.MAX_WAITING_PER_ADDRESS);
+        assertThat(check("right", "10.0.0.2")).isTrue();
     }
 
     @Test
