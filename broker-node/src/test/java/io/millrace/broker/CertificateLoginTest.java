@@ -88,6 +88,12 @@ final class CertificateLoginTest {
         assertThat(refusal(secured.certificates.user("unknown", Instant.now()))).isEqualTo(Status.Code.UNAUTHENTICATED);
     }
 
+    @Test
+    void anExpiredCertificateEndsTheHandshake() {
+        assertThat(refusal(secured.certificates.user("billing", Instant.now().minus(Duration.ofDays(2)))))
+                .isEqualTo(Status.Code.UNAVAILABLE);
+    }
+
     /** The broker names its authorities, so a client does not show this one. */
     @Test
     void theCertificateOfAnotherAuthorityIsNoLogin() throws Exception {

@@ -2,6 +2,7 @@ package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
@@ -12,6 +13,7 @@ import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.AlterUserRequest;
+import io.millrace.v1.CreateTokenRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.CreateUserRequest;
 import io.millrace.v1.DescribeTopicRequest;
@@ -33,6 +35,9 @@ import io.millrace.v1.WhoAmIRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -50,7 +55,7 @@ final class LoginTest {
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredBroker(directory);
+        secured = new SecuredBroker(directory, "audit.file=audit.log");
     }
 
     @AfterAll
@@ -143,6 +148,71 @@ final class LoginTest {
         assertThat(login("cat", "another long password")).startsWith("mlr_");
     }
 
+    /** After five wrong passwords the check waits for a second. In either order the old password gives no access. */
+    @Test
+    void aLoginThatWaitsDoesNotOutliveItsPassword() throws Exception {
+        create("kim");
+        for (int i = 0; i < 5; i++) {
+            assertThat(refusal(() -> login("kim", "wrong"))).isEqualTo(ErrorCode.UNAUTHENTICATED);
+        }
+        CompletableFuture<String> waiting = CompletableFuture.supplyAsync(() -> login("kim", PASSWORD));
+        var unused = secured.access(secured.adminToken())
+                .alterUser(AlterUserRequest.newBuilder()
+                        .setName("kim")
+                        .setPassword("another long password")
+                        .build());
+        assertThat(waiting.thenApply(token -> secured.access(token).whoAmI(WhoAmIRequest.getDefaultInstance())))
+                .failsWithin(Duration.ofSeconds(20))
+                .withThrowableOfType(ExecutionException.class)
+                .withMessageContaining("UNAUTHENTICATED");
+    }
+
+    private static void assertRefusalAudited(String user) throws Exception {
+        assertThat(Files.readAllLines(directory.resolve("audit.log")))
+                .anyMatch(line -> line.contains(
+                        "\"action\":\"LOGIN\",\"resource\":\"user/" + user + "\",\"outcome\":\"refused\""));
+    }
+
+    @Test
+    void refusedTokensAreInTheAuditLog() throws Exception {
+        String right = secured.user("lea");
+        String wrong = right.substring(0, right.length() - 16) + "0".repeat(16);
+        assertThat(secured.http("/metrics", wrong, null)).isEqualTo(401);
+        assertRefusalAudited("lea");
+
+        create("max");
+        String brief = secured.access(secured.adminToken())
+                .createToken(CreateTokenRequest.newBuilder()
+                        .setUser("max")
+                        .setLifetimeMillis(1)
+                        .build())
+                .getText();
+        await().atMost(Duration.ofSeconds(10))
+                .untilAsserted(() -> assertThat(
+                                refusal(() -> secured.access(brief).whoAmI(WhoAmIRequest.getDefaultInstance())))
+                        .isEqualTo(ErrorCode.UNAUTHENTICATED));
+        assertRefusalAudited("max");
+        assertThat(directory.resolve("audit.log")).content().doesNotContain(wrong, brief);
+    }
+
+    @Test
+    void aMissingRightLooksAlikeInJsonForWhatExistsAndWhatDoesNot() throws Exception {
+        var unused = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
+                .createTopic(CreateTopicRequest.newBuilder().setName("hidden").build());
+        String bearer = "Bearer " + secured.user("ned");
+        String path = "/api/millrace.v1.AdminService/DescribeTopic";
+        var hidden = secured.send(path, "{\"name\":\"hidden\"}", "Authorization", bearer);
+        var absent = secured.send(path, "{\"name\":\"absent\"}", "Authorization", bearer);
+        assertThat(hidden.statusCode()).isEqualTo(403).isEqualTo(absent.statusCode());
+        assertThat(hidden.body()).contains("NOT_AUTHORIZED");
+        assertThat(withoutRequestId(hidden.body()))
+                .isEqualTo(withoutRequestId(absent.body()).replace("absent", "hidden"));
+    }
+
+    private static String withoutRequestId(String json) {
+        return json.replaceAll("\"requestId\":\"[^\"]*\"", "");
+    }
+
     @Test
     void aUserRevokesItsOwnToken() throws Exception {
         String token = secured.user("dan");
@@ -154,6 +224,7 @@ final class LoginTest {
                 .revokeToken(RevokeTokenRequest.newBuilder().setId(id).build());
         assertThat(refusal(() -> secured.access(token).listTokens(ListTokensRequest.getDefaultInstance())))
                 .isEqualTo(ErrorCode.UNAUTHENTICATED);
+        assertRefusalAudited(""); // the user of a revoked token is not known
     }
 
     @Test
@@ -214,11 +285,12 @@ final class LoginTest {
         Metadata headers = new Metadata();
         headers.put(
                 Metadata.Key.of("millrace-on-behalf-bin", Metadata.BINARY_BYTE_MARSHALLER),
-                OnBehalf.newBuilder().setUser("ann").build().toByteArray());
+                OnBehalf.newBuilder().setUser("zoe").build().toByteArray());
         var stub = secured.access(secured.adminToken())
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
         assertThat(refusal(() -> stub.whoAmI(WhoAmIRequest.getDefaultInstance())))
                 .isEqualTo(ErrorCode.UNAUTHENTICATED);
+        assertRefusalAudited("zoe");
     }
 
     @Test

@@ -270,6 +270,9 @@ public final class Console implements Consumer<HttpCall> {
             if (code == ErrorCode.UNAUTHENTICATED) {
                 return 401;
             }
+            if (code == ErrorCode.NOT_AUTHORIZED) {
+                return 403;
+            }
             int number = code.getNumber();
             return number >= ErrorCode.NOT_LEADER_VALUE && number < ErrorCode.PORT_IN_USE_VALUE ? 503 : 400;
         }

@@ -94,7 +94,7 @@ public final class AccessAdmin {
                 Set.copyOf(roles),
                 isAdministrator,
                 password.isEmpty() ? List.of() : verifiers(name, password));
-        metadata.putUser(user, true);
+        metadata.putUser(user, null);
         return user;
     }
 
@@ -124,7 +124,7 @@ public final class AccessAdmin {
                 isAdministrator == null ? known.isAdministrator() : isAdministrator,
                 verifiers,
                 since == null ? known.certificatesSinceMillis() : since);
-        metadata.putUser(next, false);
+        metadata.putUser(next, known);
         return next;
     }
 
@@ -143,7 +143,8 @@ public final class AccessAdmin {
     /** @param lifetime zero: {@link #STANDARD_LIFETIME} */
     public NewToken createToken(Caller caller, String user, String name, Duration lifetime) {
         check(caller, Operation.CREATE, "tokens/" + user, user.equals(caller.user()));
-        if (known(user).method() != User.Method.PASSWORD) {
+        User known = known(user);
+        if (known.method() != User.Method.PASSWORD) {
             // A token would outlive the revocation of a certificate, or of an account at the identity provider.
             throw invalid(
                     "user/" + user,
@@ -155,7 +156,7 @@ public final class AccessAdmin {
                     "A token is valid for at most " + MAX_LIFETIME.toDays() + " days, and its name has at most "
                             + MAX_TOKEN_NAME + " characters.");
         }
-        return create(user, name, false, lifetime.isZero() ? STANDARD_LIFETIME : lifetime);
+        return create(known, name, false, lifetime.isZero() ? STANDARD_LIFETIME : lifetime);
     }
 
     /** Ends the token of a caller. */
@@ -163,16 +164,16 @@ public final class AccessAdmin {
         metadata.removeToken(caller.login().token());
     }
 
-    /** Creates the token of a login, whose password was checked. */
-    NewToken createSession(String user, String purpose) {
+    /** Creates the token of a login, unless the user has another password by now than the one that was checked. */
+    NewToken createSession(User user, String purpose) {
         return create(user, purpose, true, SESSION);
     }
 
-    private NewToken create(String user, String name, boolean isSession, Duration lifetime) {
+    private NewToken create(User user, String name, boolean isSession, Duration lifetime) {
         TokenText text = TokenText.create(random);
         long now = clock.millis();
-        Token token = new Token(text.id(), user, name, isSession, now, now + lifetime.toMillis(), text.hash());
-        metadata.putToken(token);
+        Token token = new Token(text.id(), user.name(), name, isSession, now, now + lifetime.toMillis(), text.hash());
+        metadata.putToken(token, isSession ? user.verifiers() : List.of());
         return new NewToken(token, text);
     }
 

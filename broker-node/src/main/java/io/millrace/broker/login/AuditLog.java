@@ -25,6 +25,9 @@ public final class AuditLog implements Audit {
     private static final long QUIET_MILLIS = 10_000;
     private static final int MAX_REMEMBERED = 1_000;
 
+    /** Clients choose the names, also before their login. Legal ones are shorter. */
+    private static final int MAX_NAME = 300;
+
     private final int broker;
     private final InstantSource clock;
     private final Consumer<String> lines;
@@ -34,7 +37,19 @@ public final class AuditLog implements Audit {
     @GuardedBy("this")
     private final Map<Event, Repeats> recent = new LinkedHashMap<>();
 
-    private record Event(String user, String address, String action, String resource, String outcome) {}
+    private record Event(String user, String address, String action, String resource, String outcome) {
+        Event {
+            user = cut(user);
+            resource = cut(resource);
+        }
+
+        private static String cut(String name) {
+            if (name.length() <= MAX_NAME) {
+                return name;
+            }
+            return name.substring(0, Character.isLowSurrogate(name.charAt(MAX_NAME)) ? MAX_NAME - 1 : MAX_NAME) + "...";
+        }
+    }
 
     private static final class Repeats {
         private final long sinceMillis;

@@ -127,9 +127,7 @@ public final class ClientLogins {
         String host = host(address);
         if (token.startsWith(TokenText.START)) {
             Caller caller = proved(token, address);
-            return caller == null
-                    ? CompletableFuture.failedFuture(refused("", host))
-                    : CompletableFuture.completedFuture(caller);
+            return caller == null ? CompletableFuture.failedFuture(wrong()) : CompletableFuture.completedFuture(caller);
         }
         // Not on this thread: the keys of the provider may have to be read from the network.
         AtomicReference<@Nullable Caller> found = new AtomicReference<>();
@@ -141,7 +139,7 @@ public final class ClientLogins {
                 .thenApply(isRight -> {
                     Caller caller = found.get();
                     if (caller == null) {
-                        throw refused("", host);
+                        throw wrong();
                     }
                     return caller;
                 });
@@ -159,15 +157,20 @@ public final class ClientLogins {
         return caller;
     }
 
-    /** Returns the user of a token; null: it is not valid. The token of the broker's own administrator is not, here. */
+    /**
+     * Returns the user of a token; null: it is not valid. The token of the broker's own administrator is not, here. Both
+     * outcomes are in the audit log.
+     */
     private @Nullable Caller proved(String token, @Nullable InetAddress address) {
+        if (!isPossible()) {
+            audit.login("", host(address), false);
+            return null;
+        }
         try {
-            Caller caller = logins.caller("Bearer " + token, address);
-            if (caller.login().credential() instanceof Credential.Checked) {
-                return null;
-            }
-            audit.login(caller.user(), caller.address(), true);
-            return caller;
+            Caller caller = logins.ofToken(token, address);
+            boolean isValid = !(caller.login().credential() instanceof Credential.Checked);
+            audit.login(caller.user(), caller.address(), isValid);
+            return isValid ? caller : null;
         } catch (FaultException e) {
             return null;
         }
@@ -208,7 +211,7 @@ public final class ClientLogins {
                 .thenApply(isRight -> {
                     User user = image.get().user(name);
                     if (!isRight || user == null || !user.verifiers().contains(verifier)) {
-                        throw refused(name.length() > MAX_NAME ? "" : name, host);
+                        throw refused(name, host);
                     }
                     return accepted(user, host);
                 });
@@ -221,6 +224,10 @@ public final class ClientLogins {
 
     private RuntimeException refused(String name, String host) {
         audit.login(name, host, false);
+        return wrong();
+    }
+
+    private static RuntimeException wrong() {
         return Fault.of(ErrorCode.UNAUTHENTICATED, "", "The name, the password or the token is wrong.")
                 .asException();
     }

@@ -131,6 +131,12 @@ public final class Logins {
         String token = authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
                 ? authorization.substring(BEARER.length()).trim()
                 : "";
+        return ofToken(token, address);
+    }
+
+    /** Returns the user of a token of Millrace or of an identity provider. A refusal is in the audit log. */
+    Caller ofToken(String token, @Nullable InetAddress address) {
+        String host = text(address);
         TokenText text = TokenText.parse(token);
         return text == null ? identified(token, host) : caller(text, host, address);
     }
@@ -140,8 +146,7 @@ public final class Logins {
         IdentityTokens.Identity identity = identities == null ? null : identities.check(token);
         if (identity == null
                 || !identity.claims().isValid(identity.user(), access.image().get(), clock.millis())) {
-            audit.login(identity == null ? "" : identity.user(), host, false);
-            throw refused();
+            throw refused(identity == null ? "" : identity.user(), host);
         }
         return checked(identity.user(), host, identity.claims());
     }
@@ -151,7 +156,7 @@ public final class Logins {
             if (AdminToken.isOwnMachine(address)) {
                 return checked(Access.LOCAL_ADMINISTRATOR, host, new Credential.Checked());
             }
-            throw refused();
+            throw refused(Access.LOCAL_ADMINISTRATOR, host);
         }
         AccessImage image = access.image().get();
         Token token = image.tokens().get(text.id());
@@ -161,7 +166,7 @@ public final class Logins {
                 || user.method() != User.Method.PASSWORD
                 || !token.hash().equals(text.hash())
                 || token.isExpired(clock.millis())) {
-            throw refused();
+            throw refused(token == null ? "" : token.user(), host);
         }
         return checked(user.name(), host, new Credential.OfToken(token.id(), token.expiresMillis()));
     }
@@ -170,8 +175,7 @@ public final class Logins {
     Caller certified(ClientCertificate certificate, String host) {
         Credential credential = new Credential.OfCertificate(certificate.beginMillis(), certificate.endMillis());
         if (!credential.isValid(certificate.user(), access.image().get(), clock.millis())) {
-            audit.login(certificate.user(), host, false);
-            throw refused();
+            throw refused(certificate.user(), host);
         }
         return checked(certificate.user(), host, credential);
     }
@@ -183,8 +187,7 @@ public final class Logins {
 
     /** Records that a client claims to be a broker, and returns the fault for it. */
     public RuntimeException refuse(String user, @Nullable InetAddress address) {
-        audit.login(user, text(address), false);
-        return refused();
+        return refused(user, text(address));
     }
 
     private static String text(@Nullable InetAddress address) {
@@ -213,11 +216,16 @@ public final class Logins {
      * @param purpose what the token is for, as lists of tokens show it
      */
     public CompletableFuture<AccessAdmin.NewToken> login(String address, String name, String password, String purpose) {
-        return caller(name, password, address).thenApply(caller -> admin.createSession(caller.user(), purpose));
+        return user(name, password, address).thenApply(user -> admin.createSession(user, purpose));
     }
 
     /** Returns the caller with this password. The future fails with UNAUTHENTICATED or OVERLOADED. */
     public CompletableFuture<Caller> caller(String name, String password, String address) {
+        return user(name, password, address)
+                .thenApply(user -> checked(name, address, new Credential.OfPassword(user.verifiers())));
+    }
+
+    private CompletableFuture<User> user(String name, String password, String address) {
         if (!isPossible()) {
             return CompletableFuture.failedFuture(
                     Fault.of(ErrorCode.INVALID_REQUEST, "", "The broker takes no logins, because it is not secured.")
@@ -225,11 +233,15 @@ public final class Logins {
         }
         User user = access.image().get().user(name);
         return passwords.check(name, user, password, address).thenApply(isRight -> {
-            audit.login(name, address, isRight);
-            if (!isRight || user == null) {
-                throw refused();
+            // The password may have changed while the check waited.
+            if (!isRight
+                    || user == null
+                    || !new Credential.OfPassword(user.verifiers())
+                            .isValid(name, access.image().get(), clock.millis())) {
+                throw refused(name, address);
             }
-            return checked(name, address, new Credential.OfPassword(user.verifiers()));
+            audit.login(name, address, true);
+            return user;
         });
     }
 
@@ -240,7 +252,9 @@ public final class Logins {
         }
     }
 
-    private static RuntimeException refused() {
+    /** Records a refused login, and returns its fault, which is the same for all reasons. */
+    private RuntimeException refused(String user, String host) {
+        audit.login(user, host, false);
         return Fault.of(
                         ErrorCode.UNAUTHENTICATED,
                         "",

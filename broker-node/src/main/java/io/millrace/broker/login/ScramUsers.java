@@ -70,7 +70,7 @@ public record ScramUsers(MetadataShard metadata) {
                                 known.isAdministrator(),
                                 next,
                                 known.certificatesSinceMillis()),
-                known == null);
+                known);
         return true;
     }
 

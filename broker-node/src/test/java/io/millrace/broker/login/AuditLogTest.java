@@ -54,6 +54,12 @@ final class AuditLogTest {
     }
 
     @Test
+    void longNamesAreCut() {
+        audit.login("x".repeat(4 << 20), "10.0.0.7", false);
+        assertThat(lines).singleElement().asString().hasSizeLessThan(1_000).contains("x...\"");
+    }
+
+    @Test
     void aFullFileIsRenamed(@TempDir Path directory) throws Exception {
         AuditLines file = new AuditLines(directory, new BrokerConfig.Audit("audit.log", 64 << 10));
         String line = "x".repeat(32 << 10);

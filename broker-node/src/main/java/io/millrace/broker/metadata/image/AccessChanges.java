@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Rule;
+import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** Changes the users, tokens and rules in a {@link ClusterImage}. Pure; the limits are part of the storage format. */
 public final class AccessChanges {
@@ -25,15 +27,21 @@ public final class AccessChanges {
 
     private AccessChanges() {}
 
-    /** @param isNew whether the user must not exist yet */
-    public static Outcome putUser(ClusterImage image, User user, boolean isNew) {
+    /**
+     * Creates or replaces a user. A change that was derived from an outdated user is refused: it would undo another one.
+     *
+     * @param replaced the user from which the new one was derived; null: the user must not exist yet
+     */
+    public static Outcome putUser(ClusterImage image, User user, @Nullable User replaced) {
         AccessImage access = image.access();
         User known = access.user(user.name());
         String fault = user.fault();
-        if (fault == null && isNew && known != null && !known.equals(user)) {
-            fault = "A user of this name exists.";
+        if (fault == null && known != null && !known.equals(replaced) && !known.equals(user)) {
+            fault = replaced == null
+                    ? "A user of this name exists."
+                    : "The user is not changed, because another change came first. Try again.";
         }
-        if (fault == null && !isNew && known == null) {
+        if (fault == null && replaced != null && known == null) {
             fault = "There is no such user.";
         }
         if (fault == null && known == null && access.users().size() >= MAX_USERS) {
@@ -76,14 +84,25 @@ public final class AccessChanges {
                         == 1;
     }
 
-    /** Adds a token. Removes those that had expired when it was made, and the oldest session where there are too many. */
-    public static Outcome putToken(ClusterImage image, Token token) {
+    /**
+     * Adds a token. Removes those that had expired when it was made, and the oldest session where there are too many.
+     *
+     * @param checked for a session, the verifiers that accepted the password: they must still be the user's
+     */
+    public static Outcome putToken(ClusterImage image, Token token, List<ScramVerifier> checked) {
         AccessImage access = image.access();
         if (token.equals(access.tokens().get(token.id()))) {
             return new Outcome.Unchanged();
         }
-        if (access.user(token.user()) == null) {
+        User user = access.user(token.user());
+        if (user == null) {
             return refused("user/" + token.user(), "There is no such user.");
+        }
+        if (token.isSession() && !user.verifiers().equals(checked)) {
+            return new Outcome.Refused(Fault.of(
+                    ErrorCode.UNAUTHENTICATED,
+                    "",
+                    "The login is not valid, because the password has just changed. Log in with the new one."));
         }
         Map<String, Token> next = new HashMap<>(access.tokens());
         next.values().removeIf(each -> each.isExpired(token.createdMillis()));

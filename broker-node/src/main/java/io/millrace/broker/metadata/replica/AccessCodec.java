@@ -74,7 +74,7 @@ final class AccessCodec {
     }
 
     static UserRow row(User user) {
-        UserRow.Builder row = UserRow.newBuilder()
+        return UserRow.newBuilder()
                 .setName(user.name())
                 .setMethod(
                         switch (user.method()) {
@@ -84,16 +84,26 @@ final class AccessCodec {
                         })
                 .addAllRoles(user.roles().stream().sorted().toList())
                 .setAdministrator(user.isAdministrator())
-                .setCertificatesSinceMillis(user.certificatesSinceMillis());
-        for (ScramVerifier verifier : user.verifiers()) {
-            row.addVerifiers(VerifierRow.newBuilder()
-                    .setMechanism(ScramMechanism.valueOf(verifier.mechanism().name()))
-                    .setSalt(ByteString.copyFrom(verifier.salt()))
-                    .setRounds(verifier.rounds())
-                    .setStoredKey(sealed(verifier.storedKey()))
-                    .setServerKey(sealed(verifier.serverKey())));
-        }
-        return row.build();
+                .setCertificatesSinceMillis(user.certificatesSinceMillis())
+                .addAllVerifiers(verifierRows(user.verifiers()))
+                .build();
+    }
+
+    static List<VerifierRow> verifierRows(List<ScramVerifier> verifiers) {
+        return verifiers.stream()
+                .map(verifier -> VerifierRow.newBuilder()
+                        .setMechanism(
+                                ScramMechanism.valueOf(verifier.mechanism().name()))
+                        .setSalt(ByteString.copyFrom(verifier.salt()))
+                        .setRounds(verifier.rounds())
+                        .setStoredKey(sealed(verifier.storedKey()))
+                        .setServerKey(sealed(verifier.serverKey()))
+                        .build())
+                .toList();
+    }
+
+    static List<ScramVerifier> verifiers(List<VerifierRow> rows) {
+        return rows.stream().map(AccessCodec::verifier).toList();
     }
 
     static User user(UserRow row) {
@@ -107,7 +117,7 @@ final class AccessCodec {
                 },
                 Set.copyOf(row.getRolesList()),
                 row.getAdministrator(),
-                row.getVerifiersList().stream().map(AccessCodec::verifier).toList(),
+                verifiers(row.getVerifiersList()),
                 row.getCertificatesSinceMillis());
     }
 

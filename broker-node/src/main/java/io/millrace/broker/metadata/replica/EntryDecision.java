@@ -167,12 +167,16 @@ final class EntryDecision {
                 AccessChanges.putUser(
                         image,
                         AccessCodec.user(entry.getPutUser().getUser()),
-                        entry.getPutUser().getCreate());
+                        entry.getPutUser().hasReplaced()
+                                ? AccessCodec.user(entry.getPutUser().getReplaced())
+                                : null);
             case REMOVE_USER ->
                 AccessChanges.removeUser(image, entry.getRemoveUser().getName());
             case PUT_TOKEN ->
                 AccessChanges.putToken(
-                        image, AccessCodec.token(entry.getPutToken().getToken()));
+                        image,
+                        AccessCodec.token(entry.getPutToken().getToken()),
+                        AccessCodec.verifiers(entry.getPutToken().getCheckedList()));
             case REMOVE_TOKEN ->
                 AccessChanges.removeToken(image, entry.getRemoveToken().getId());
             case PUT_RULES ->

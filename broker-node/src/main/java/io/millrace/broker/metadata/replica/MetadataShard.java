@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.access.Rule;
+import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.cluster.AtLeader;
@@ -50,6 +51,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and changes the cluster's metadata, from any broker. Changes go to the leader of the metadata shard, on
@@ -239,10 +241,13 @@ public final class MetadataShard {
                         RemoveQueue.newBuilder().setTopicId(IdBytes.of(topic)).setQueueId(IdBytes.of(queue))));
     }
 
-    /** Creates a user, or replaces the user of this name. */
-    public ClusterImage putUser(User user, boolean isNew) {
-        return accessChanged(MetadataEntry.newBuilder()
-                .setPutUser(PutUser.newBuilder().setUser(AccessCodec.row(user)).setCreate(isNew)));
+    /** Creates a user if {@code replaced} is null. Otherwise replaces that user, unless it has changed meanwhile. */
+    public ClusterImage putUser(User user, @Nullable User replaced) {
+        PutUser.Builder put = PutUser.newBuilder().setUser(AccessCodec.row(user));
+        if (replaced != null) {
+            put.setReplaced(AccessCodec.row(replaced));
+        }
+        return accessChanged(MetadataEntry.newBuilder().setPutUser(put));
     }
 
     public ClusterImage removeUser(String name) {
@@ -250,9 +255,12 @@ public final class MetadataShard {
                 MetadataEntry.newBuilder().setRemoveUser(RemoveUser.newBuilder().setName(name)));
     }
 
-    public ClusterImage putToken(Token token) {
-        return accessChanged(
-                MetadataEntry.newBuilder().setPutToken(PutToken.newBuilder().setToken(AccessCodec.row(token))));
+    /** Adds a token. A session is refused unless its user still has the verifiers that were {@code checked}. */
+    public ClusterImage putToken(Token token, List<ScramVerifier> checked) {
+        return accessChanged(MetadataEntry.newBuilder()
+                .setPutToken(PutToken.newBuilder()
+                        .setToken(AccessCodec.row(token))
+                        .addAllChecked(AccessCodec.verifierRows(checked))));
     }
 
     public ClusterImage removeToken(String id) {

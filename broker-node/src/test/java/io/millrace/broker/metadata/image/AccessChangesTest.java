@@ -12,6 +12,7 @@ import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.replica.MetadataRows;
+import io.millrace.error.ErrorCode;
 import io.millrace.storage.Family;
 import io.millrace.storage.index.MemoryRows;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 final class AccessChangesTest {
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden", "v2", "access.txt");
+    private static final User ANN = withPassword(user("ann", true, "ops"), 1);
 
     private static ClusterImage current() {
         return changed(ClusterImageTest.formed(1).raiseFormats(2));
@@ -54,15 +56,15 @@ final class AccessChangesTest {
     }
 
     private static ClusterImage full() {
-        ClusterImage image = changed(AccessChanges.putUser(current(), withPassword(user("ann", true, "ops"), 1), true));
-        image = changed(AccessChanges.putUser(image, user("ci", false), true));
-        image = changed(AccessChanges.putToken(image, token("0011223344556677", "ci", false, 5)));
+        ClusterImage image = changed(AccessChanges.putUser(current(), ANN, null));
+        image = changed(AccessChanges.putUser(image, user("ci", false), null));
+        image = changed(AccessChanges.putToken(image, token("0011223344556677", "ci", false, 5), List.of()));
         return changed(AccessChanges.putRules(image, List.of(rule("user:ci", "orders-"), rule("role:ops", ""))));
     }
 
     @Test
     void olderFormatsTakeNoUsers() {
-        Outcome outcome = AccessChanges.putUser(ClusterImageTest.formed(1), user("ann", true), true);
+        Outcome outcome = AccessChanges.putUser(ClusterImageTest.formed(1), user("ann", true), null);
         assertThat(((Outcome.Refused) outcome).fault().message()).contains("formats 2");
     }
 
@@ -77,31 +79,48 @@ final class AccessChangesTest {
     @Test
     void theLastAdministratorStays() {
         assertThat(AccessChanges.removeUser(full(), "ann")).isInstanceOf(Outcome.Refused.class);
-        assertThat(AccessChanges.putUser(full(), user("ann", false), false)).isInstanceOf(Outcome.Refused.class);
-        ClusterImage two = changed(AccessChanges.putUser(full(), user("bob", true), true));
+        assertThat(AccessChanges.putUser(full(), user("ann", false), ANN)).isInstanceOf(Outcome.Refused.class);
+        ClusterImage two = changed(AccessChanges.putUser(full(), user("bob", true), null));
         assertThat(changed(AccessChanges.removeUser(two, "ann")).access().users())
                 .containsOnlyKeys("bob", "ci");
     }
 
     @Test
     void aNewPasswordEndsTheSessionsButNotTheTokens() {
-        ClusterImage image = changed(AccessChanges.putToken(full(), token("a", "ann", true, 10)));
-        image = changed(AccessChanges.putToken(image, token("b", "ann", false, 10)));
-        image = changed(AccessChanges.putUser(image, withPassword(user("ann", true), 2), false));
+        ClusterImage image = changed(AccessChanges.putToken(full(), token("a", "ann", true, 10), ANN.verifiers()));
+        image = changed(AccessChanges.putToken(image, token("b", "ann", false, 10), List.of()));
+        image = changed(AccessChanges.putUser(image, withPassword(user("ann", true), 2), ANN));
         assertThat(image.access().tokens()).containsOnlyKeys("0011223344556677", "b");
+    }
+
+    @Test
+    void aPasswordThatHasChangedSinceItsCheckGivesNoSession() {
+        ClusterImage image = changed(AccessChanges.putUser(full(), withPassword(ANN, 2), ANN));
+        Outcome outcome = AccessChanges.putToken(image, token("a", "ann", true, 10), ANN.verifiers());
+        assertThat(((Outcome.Refused) outcome).fault().code()).isEqualTo(ErrorCode.UNAUTHENTICATED);
+    }
+
+    @Test
+    void aNewPasswordDoesNotUndoADemotion() {
+        ClusterImage two = changed(AccessChanges.putUser(full(), user("bob", true), null));
+        User demoted = withPassword(user("ann", false), 1);
+        ClusterImage image = changed(AccessChanges.putUser(two, demoted, ANN));
+        Outcome outcome = AccessChanges.putUser(image, withPassword(ANN, 2), ANN);
+        assertThat(((Outcome.Refused) outcome).fault().message()).contains("another change came first");
+        assertThat(AccessChanges.putUser(image, demoted, ANN)).as("a retry").isInstanceOf(Outcome.Unchanged.class);
     }
 
     @Test
     void theOldestSessionGivesWayAndExpiredTokensLeave() {
         ClusterImage image = full();
         for (int i = 0; i < AccessChanges.MAX_TOKENS + 1; i++) {
-            image = changed(AccessChanges.putToken(image, token("s" + i, "ci", true, 100 + i)));
+            image = changed(AccessChanges.putToken(image, token("s" + i, "ci", true, 100 + i), List.of()));
         }
         assertThat(image.access().tokens())
                 .hasSize(AccessChanges.MAX_TOKENS + 1)
                 .doesNotContainKey("s0")
                 .containsKeys("s1", "0011223344556677");
-        image = changed(AccessChanges.putToken(image, token("late", "ci", true, 5_000)));
+        image = changed(AccessChanges.putToken(image, token("late", "ci", true, 5_000), List.of()));
         assertThat(image.access().tokens()).containsOnlyKeys("late");
     }
 
