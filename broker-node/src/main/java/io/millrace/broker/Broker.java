@@ -70,6 +70,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.UUID;
@@ -311,7 +312,7 @@ public final class Broker implements AutoCloseable {
         Security setting = config.tls().security();
         Formation formation = directory.formation();
         if (isMember()) {
-            return setting.member(formation == null ? SecurityLevel.OPEN : formation.security());
+            return setting.member(formation == null ? SecurityLevel.OPEN : formation.security(), directory.security());
         }
         SecurityLevel known = directory.security();
         SecurityLevel level = setting.standalone(known, !directory.hadShards(), ContactHost.isLocal(config));
@@ -328,7 +329,10 @@ public final class Broker implements AutoCloseable {
         if (tls.isOn()) {
             ScheduledExecutorService timers = parts.timers("certificate");
             var unused = timers.scheduleWithFixedDelay(
-                    tls::refresh, CERTIFICATE_CHECK.toSeconds(), CERTIFICATE_CHECK.toSeconds(), TimeUnit.SECONDS);
+                    () -> tls.refresh(isMember()),
+                    CERTIFICATE_CHECK.toSeconds(),
+                    CERTIFICATE_CHECK.toSeconds(),
+                    TimeUnit.SECONDS);
             var unusedEnds = timers.scheduleWithFixedDelay(tls.peers()::endRevoked, 1, 1, TimeUnit.SECONDS);
             metrics.gauge(
                     "millrace.certificate.expires.seconds",
@@ -400,8 +404,20 @@ public final class Broker implements AutoCloseable {
         Membership joined =
                 parts.add("membership", Membership.begin(config, directory, view, tls, environment.nanos(), calls));
         membership = joined;
+        storeLevel(directory, tls.level());
         changes.onLeadership(joined::leadershipChanged);
         return joined;
+    }
+
+    /**
+     * Stores a member's level if its setting has changed it, so that the broker does not open when the setting is lost.
+     * Called after the certificate was accepted: a start that fails for lack of one changes nothing.
+     */
+    private static void storeLevel(DataDirectory directory, SecurityLevel level) {
+        SecurityLevel joinedWith = Objects.requireNonNull(directory.formation()).security();
+        if (level != Objects.requireNonNullElse(directory.security(), joinedWith)) {
+            directory.secure(level);
+        }
     }
 
     private void activate(

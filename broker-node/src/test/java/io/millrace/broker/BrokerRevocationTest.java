@@ -1,5 +1,6 @@
 package io.millrace.broker;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -8,7 +9,17 @@ import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
+import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.broker.tls.BrokerTls;
 import io.millrace.broker.tls.TestCertificates;
+import io.millrace.replication.RaftVoter;
+import io.millrace.replication.call.PeerCalls;
+import io.millrace.replication.peer.greeting.Hello;
+import io.millrace.replication.peer.greeting.HelloAnswer;
+import io.millrace.replication.peer.greeting.HelloRefusal;
+import io.millrace.replication.ratis.recovery.RaftDirectory;
+import io.millrace.replication.ratis.transport.RaftCall;
 import io.millrace.testing.FullStage;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
@@ -19,22 +30,39 @@ import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.ChangeBrokerRequest;
 import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeClusterResponse;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.Properties;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A copy of a broker's certificate is revoked while the cluster runs, after the broker has got a new one. */
+/** The ports between brokers refuse certificates that were revoked, those of removed brokers, and those of users. */
 @FullStage
 final class BrokerRevocationTest {
     private static final char[] NO_PASSWORD = {};
@@ -107,14 +135,7 @@ final class BrokerRevocationTest {
         certificates.broker(directory.resolve("broker-1/tls"), 1);
         certificates.broker(directory.resolve("broker-3/tls"), 3);
         try (TestCluster cluster = TestCluster.start(directory, 3, "security=on")) {
-            ManagedChannel channel = Grpc.newChannelBuilder(
-                            "localhost:" + cluster.broker(1).broker.grpcPort(),
-                            TlsChannelCredentials.newBuilder()
-                                    .trustManager(directory
-                                            .resolve("broker-1/tls/ca.pem")
-                                            .toFile())
-                                    .build())
-                    .build();
+            ManagedChannel channel = channel(cluster);
             try {
                 int port = describe(channel).getBrokersList().stream()
                         .filter(broker -> broker.getId() == 1)
@@ -154,6 +175,117 @@ final class BrokerRevocationTest {
                 channel.shutdownNow();
             }
         }
+    }
+
+    @Test
+    void thePortsBetweenBrokersRefuseUsersPlainTextAndRemovedBrokers() throws Exception {
+        for (int id = 1; id <= 3; id++) {
+            certificates.broker(directory.resolve("broker-" + id + "/tls"), id);
+        }
+        Identity fourth = certificates.broker(directory.resolve("broker-4/tls"), 4, Instant.now());
+        try (TestCluster cluster =
+                TestCluster.start(directory, 3, "security=on", "tls.client-authorities=tls/ca.pem")) {
+            Peer first = requireNonNull(cluster.broker(1).broker.peer());
+            UUID id = cluster.broker(1).broker.clusterId();
+            Peer leaving = requireNonNull(cluster.join(4).broker.peer());
+            cluster.stop(4);
+            Hello hello = new Hello(id, 4, leaving.incarnation(), 1);
+
+            Identity user = certificates.user("billing", Instant.now());
+            for (int port : List.of(first.clusterPort(), first.raftPort(), first.payloadPort())) {
+                assertThatThrownBy(() -> {
+                            try (SSLSocket socket = connect(user, port)) {
+                                var unused = socket.getInputStream().read();
+                            }
+                        })
+                        .as("a user's certificate at port %d", port)
+                        .isInstanceOfAny(SSLException.class, SocketException.class);
+            }
+            assertThat(greet(new Socket("127.0.0.1", first.payloadPort()), hello))
+                    .as("plain text")
+                    .isEmpty();
+            assertThat(greet(connect(fourth, first.payloadPort()), hello))
+                    .isEqualTo(bytes(new HelloAnswer(id, 1, first.incarnation(), null)::write));
+            assertThat(preVote(id, leaving, first)).succeedsWithin(Duration.ofSeconds(20));
+
+            ManagedChannel channel = channel(cluster);
+            try {
+                await().atMost(Duration.ofSeconds(40))
+                        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+                        .untilAsserted(() -> administrator(channel)
+                                .changeBroker(ChangeBrokerRequest.newBuilder()
+                                        .setChange(BrokerChange.REMOVE)
+                                        .setBroker(4)
+                                        .build()));
+            } finally {
+                channel.shutdownNow();
+            }
+            await().atMost(Duration.ofSeconds(10))
+                    .untilAsserted(() -> assertThat(greet(connect(fourth, first.payloadPort()), hello))
+                            .isEqualTo(bytes(
+                                    new HelloAnswer(id, 1, first.incarnation(), HelloRefusal.WRONG_INCARNATION)
+                                            ::write)));
+            assertThat(preVote(id, leaving, first))
+                    .failsWithin(Duration.ofSeconds(20))
+                    .withThrowableOfType(ExecutionException.class)
+                    .withMessageContaining("the certificate of the caller");
+            assertThatThrownBy(() -> cluster.start(4))
+                    .as("the cluster port says why")
+                    .hasMessageContaining("was removed from the cluster");
+        }
+    }
+
+    private static byte[] bytes(Consumer<ByteBuf> message) {
+        ByteBuf buffer = Unpooled.buffer();
+        message.accept(buffer);
+        return ByteBufUtil.getBytes(buffer);
+    }
+
+    /** Returns the answer of a payload port, and closes the connection. */
+    private static byte[] greet(Socket connection, Hello hello) throws IOException {
+        try (connection) {
+            connection.setSoTimeout(20_000);
+            connection.getOutputStream().write(bytes(hello::write));
+            return connection.getInputStream().readNBytes(Hello.BYTES);
+        }
+    }
+
+    /** Calls a Raft port with the certificate of a broker that does not run. A pre-vote changes nothing. */
+    private CompletableFuture<ByteBuffer> preVote(UUID cluster, Peer from, Peer to) throws IOException {
+        BrokerTls tls = BrokerTls.open(
+                TestBroker.config(directory.resolve("broker-" + from.broker()), "cluster.broker-id=" + from.broker()),
+                SecurityLevel.ALL,
+                InstantSource.system());
+        byte[] request = RequestVoteRequestProto.newBuilder()
+                .setPreVote(true)
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(peerId(from))
+                        .setReplyId(peerId(to))
+                        .setRaftGroupId(RaftGroupIdProto.newBuilder()
+                                .setId(RaftDirectory.groupId(cluster, 0).toByteString())))
+                .build()
+                .toByteArray();
+        try (PeerCalls calls =
+                PeerCalls.start("test", "127.0.0.1", 0, tls.peers(), (kind, body) -> new CompletableFuture<>())) {
+            CompletableFuture<ByteBuffer> answer =
+                    calls.call(to.broker(), to.host(), to.raftPort(), RaftCall.VOTE.number, request);
+            await().atMost(Duration.ofSeconds(20)).until(answer::isDone);
+            return answer;
+        }
+    }
+
+    private static ByteString peerId(Peer peer) {
+        return ByteString.copyFromUtf8(RaftVoter.peerId(peer.broker(), peer.incarnation()));
+    }
+
+    private ManagedChannel channel(TestCluster cluster) throws IOException {
+        return Grpc.newChannelBuilder(
+                        "localhost:" + cluster.broker(1).broker.grpcPort(),
+                        TlsChannelCredentials.newBuilder()
+                                .trustManager(
+                                        directory.resolve("broker-1/tls/ca.pem").toFile())
+                                .build())
+                .build();
     }
 
     private DescribeClusterResponse describe(ManagedChannel channel) throws IOException {

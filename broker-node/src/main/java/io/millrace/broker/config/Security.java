@@ -100,6 +100,22 @@ public enum Security {
     }
 
     /**
+     * Returns what a member requires at a further start. Only a setting lowers the level, and by one step at a time.
+     *
+     * @param cluster what the cluster required when this broker joined it
+     * @param known what the broker required last; null: the same
+     * @throws ConfigException if the broker would be open, and it or the cluster is secured
+     */
+    public SecurityLevel member(SecurityLevel cluster, @Nullable SecurityLevel known) {
+        SecurityLevel level = member(cluster);
+        if (this == OFF && known == SecurityLevel.ALL) {
+            throw Settings.SECURITY.refused("is off, but this broker is secured. Leave the setting out. To open the"
+                    + " cluster again, first restart all brokers with security: brokers");
+        }
+        return this == AUTO && known != null && known.includes(level) ? known : level;
+    }
+
+    /**
      * Returns what a new cluster should require, if this broker is one of the first.
      *
      * @param isCertified whether the broker has a certificate for connections between brokers

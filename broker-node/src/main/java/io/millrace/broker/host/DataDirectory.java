@@ -466,7 +466,7 @@ public final class DataDirectory implements AutoCloseable {
                 Fault.of(ErrorCode.DIRECTORY_NOT_WRITABLE, root.toString(), what + ": " + cause), cause);
     }
 
-    /** Returns what a standalone broker with this directory requires; null: nothing was stored, as before formats 2. */
+    /** Returns what the broker required last; null: nothing was stored, because it is open or as its formation says. */
     public @Nullable SecurityLevel security() {
         Path file = root.resolve(SECURITY_FILE);
         try {

@@ -120,7 +120,7 @@ public final class Membership implements AutoCloseable {
             LongSupplier nanos,
             Executor executor) {
         PeerTls tls = certificate.peers();
-        Member me = member(config, directory, tls);
+        Member me = member(config, directory, certificate);
         PeerServer server = PeerServer.start(config.peers().host(), me, tls, nanos, executor);
         PeerBook[] book = new PeerBook[1];
         PeerClient peers =
@@ -163,7 +163,7 @@ public final class Membership implements AutoCloseable {
         }
     }
 
-    private static Member member(BrokerConfig config, DataDirectory directory, PeerTls tls) {
+    private static Member member(BrokerConfig config, DataDirectory directory, BrokerTls tls) {
         BrokerConfig.Peers ports = config.peers();
         Peer peer = new Peer(
                 config.cluster().brokerId(),
@@ -180,9 +180,9 @@ public final class Membership implements AutoCloseable {
                 ports.seeds(),
                 config.storage().shards(),
                 Formats.NEWEST,
-                setting.first(ContactHost.isLocal(config), tls.isOn()),
+                setting.first(ContactHost.isLocal(config), tls.peers().isOn()),
                 // A broker that joins does as those that it asks.
-                known == null ? null : known.requiring(setting.member(known.security())));
+                known == null ? null : known.requiring(tls.level()));
     }
 
     private static Formation join(
@@ -339,7 +339,8 @@ public final class Membership implements AutoCloseable {
         List<RaftVoter> voters = begins(directory)
                 ? formation.voters().stream().map(PeerBook::voter).toList()
                 : List.of();
-        return new OpenShards.Replicated(voters, config.host(), config.raftPort(), exchange, events, retained, tls);
+        return new OpenShards.Replicated(
+                voters, config.host(), config.raftPort(), exchange, events, retained, new MembersWire(tls, book));
     }
 
     /**
@@ -366,7 +367,7 @@ public final class Membership implements AutoCloseable {
         server.metadataChanged();
     }
 
-    /** Opens streams to all brokers that are known by now. */
+    /** Opens streams to all brokers that are known by now, and refuses those of removed brokers. */
     void connect() {
         Map<Integer, PeerAddress> addresses = new HashMap<>();
         book.all().forEach((broker, peer) -> {
@@ -374,6 +375,7 @@ public final class Membership implements AutoCloseable {
                 addresses.put(broker, new PeerAddress(peer.host(), peer.payloadPort(), peer.incarnation()));
             }
         });
+        streams.refuse(book.removed());
         streams.connectTo(addresses);
     }
 

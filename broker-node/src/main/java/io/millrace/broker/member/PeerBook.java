@@ -9,9 +9,11 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.RaftVoter;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +87,16 @@ final class PeerBook {
             }
         }
         return all;
+    }
+
+    boolean isRemoved(int broker) {
+        BrokerEntry entry = image.get().brokers().get(broker);
+        return entry != null && entry.state() == BrokerEntry.State.REMOVED;
+    }
+
+    /** Returns the ids of the brokers that were removed from the cluster. */
+    Set<Integer> removed() {
+        return image.get().brokers().keySet().stream().filter(this::isRemoved).collect(Collectors.toSet());
     }
 
     /** Returns why a broker with this incarnation is no longer a member. Null: it is a member, or may become one. */

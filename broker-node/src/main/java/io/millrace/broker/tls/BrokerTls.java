@@ -51,7 +51,7 @@ public final class BrokerTls {
     private volatile @Nullable Credentials current;
     private volatile SecurityLevel level;
 
-    /** What {@link #refresh} read last, and why it was refused. On its thread only. */
+    /** The files in use, and why {@link #refresh} refused newer ones. On its thread only. */
     private TlsFiles.@Nullable Content seen;
 
     private String refusal = "";
@@ -112,8 +112,13 @@ public final class BrokerTls {
                 : String.valueOf(e.getMessage());
     }
 
-    /** Uses changed files from now on. What cannot be used is logged, and the earlier certificate stays in use. */
-    public synchronized void refresh() {
+    /**
+     * Uses changed files from now on. What cannot be used is logged, and the earlier certificate stays in use. The next
+     * call tries it again, because a certificate may not be valid yet.
+     *
+     * @param isMember whether there are other brokers: TLS between brokers must then stay on
+     */
+    public synchronized void refresh(boolean isMember) {
         if (files == null) {
             return;
         }
@@ -121,10 +126,15 @@ public final class BrokerTls {
         try {
             TlsFiles.Content content = files.read();
             if (content.equals(seen)) {
+                refusal = "";
                 return;
             }
-            seen = content;
             Credentials next = new Credentials(content, broker, clock.instant(), revoked);
+            if (isMember && peers.isOn() && !next.isForBrokers()) {
+                throw new GeneralSecurityException("connections between brokers need the alternative name "
+                        + BrokerUri.of(broker) + " in it, and an authority in " + files.authorities());
+            }
+            seen = content;
             current = next;
             LOG.info("New connections use the changed certificate, which is valid until {}", next.end());
         } catch (IOException | GeneralSecurityException e) {

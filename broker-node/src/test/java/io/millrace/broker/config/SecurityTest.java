@@ -43,6 +43,29 @@ class SecurityTest {
         assertThat(setting.member(cluster)).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        // setting, the cluster when the broker joined, what the broker required last
+        "AUTO,    OPEN,    ,        OPEN",
+        "AUTO,    OPEN,    BROKERS, BROKERS",
+        "AUTO,    OPEN,    ALL,     ALL",
+        "AUTO,    BROKERS, ALL,     ALL",
+        "AUTO,    ALL,     OPEN,    ALL",
+        "BROKERS, OPEN,    ALL,     BROKERS",
+        "BROKERS, ALL,     ,        ALL",
+        "OFF,     OPEN,    BROKERS, OPEN"
+    })
+    void aMemberThatStartsAgain(Security setting, SecurityLevel cluster, SecurityLevel known, SecurityLevel expected) {
+        assertThat(setting.member(cluster, known)).isEqualTo(expected);
+    }
+
+    @Test
+    void aSecuredMemberDoesNotOpenInOneStep() {
+        assertThatExceptionOfType(ConfigException.class)
+                .isThrownBy(() -> Security.OFF.member(SecurityLevel.OPEN, SecurityLevel.ALL))
+                .withMessageContaining("security: brokers");
+    }
+
     @Test
     void noMemberOfASecuredClusterIsOpen() {
         assertThatExceptionOfType(ConfigException.class)

@@ -3,19 +3,26 @@ package io.millrace.broker.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.millrace.broker.TestBroker;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.replication.call.CallHandler;
 import io.millrace.replication.call.PeerCalls;
 import io.millrace.replication.net.Wire;
+import io.millrace.tls.Identity;
+import io.millrace.tls.Pem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +34,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Who may speak with whom over the connections between brokers. */
 final class PeerTlsTest {
@@ -37,6 +45,7 @@ final class PeerTlsTest {
 
     private final TestCertificates certificates = new TestCertificates();
     private final List<PeerCalls> started = new ArrayList<>();
+    private volatile Duration ahead = Duration.ZERO;
 
     @AfterEach
     void close() {
@@ -48,7 +57,10 @@ final class PeerTlsTest {
         String[] all = java.util.Arrays.copyOf(settings, settings.length + 1);
         all[settings.length] = "cluster.broker-id=" + broker;
         BrokerConfig config = TestBroker.config(folder, all);
-        return BrokerTls.open(config, config.tls().security().member(SecurityLevel.OPEN), InstantSource.system());
+        return BrokerTls.open(
+                config,
+                config.tls().security().member(SecurityLevel.OPEN),
+                () -> Instant.now().plus(ahead));
     }
 
     private BrokerTls certified(int broker, String... settings) {
@@ -150,7 +162,7 @@ final class PeerTlsTest {
                     .isInstanceOf(ExecutionException.class);
         }
         var unused = certificates.broker(directory.resolve("b3/tls"), 3, later);
-        caller.refresh();
+        caller.refresh(true);
         assertThat(isTakenFor(3, calls, 2, called)).isTrue();
     }
 
@@ -159,16 +171,74 @@ final class PeerTlsTest {
         BrokerTls tls = certified(2);
         Instant end = tls.end();
         certificates.broker(directory.resolve("b2/tls"), 2, Duration.ofHours(3));
-        tls.refresh();
+        tls.refresh(true);
         assertThat(tls.end()).isBefore(end);
         end = tls.end();
-        java.nio.file.Files.copy(
+        Files.copy(
                 directory.resolve("b2/tls/ca.pem"),
                 directory.resolve("b2/tls/broker.pem"),
                 java.nio.file.StandardCopyOption.REPLACE_EXISTING);
-        tls.refresh();
+        tls.refresh(true);
         assertThat(tls.end()).as("half a pair is not used").isEqualTo(end);
         PeerCalls callee = start(tls.peers());
         assertThat(isTakenFor(1, start(certified(1).peers()), 2, callee)).isTrue();
+    }
+
+    @Test
+    void aNewCertificateAloneIsUsedOnlyForTheSameKey() throws Exception {
+        Path file = directory.resolve("b2/tls/broker.pem");
+        Identity first = certificates.broker(directory.resolve("b2/tls"), 2, Instant.now());
+        BrokerTls tls = tls(2);
+        Instant end = tls.end();
+        Logger log = (Logger) LoggerFactory.getLogger(BrokerTls.class);
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        log.addAppender(logged);
+        try {
+            certificates.broker(directory.resolve("other"), 2, Duration.ofHours(3));
+            Files.write(file, Files.readAllBytes(directory.resolve("other/broker.pem")));
+            tls.refresh(true);
+            tls.refresh(true);
+        } finally {
+            log.detachAppender(logged);
+        }
+        assertThat(tls.end()).isEqualTo(end);
+        assertThat(logged.list)
+                .filteredOn(line -> line.getFormattedMessage().contains(file + " is not used"))
+                .extracting(ILoggingEvent::getLevel)
+                .containsExactly(Level.WARN);
+
+        Instant sooner = Instant.now().plus(Duration.ofHours(2)).truncatedTo(ChronoUnit.SECONDS);
+        Files.writeString(file, Pem.text(certificates.sameKey(first.certificate(), sooner)));
+        tls.refresh(true);
+        assertThat(tls.end()).isEqualTo(sooner);
+        assertThat(isTakenFor(1, start(certified(1).peers()), 2, start(tls.peers())))
+                .isTrue();
+    }
+
+    @Test
+    void anEmptiedFileOfAuthoritiesLeavesTlsBetweenBrokersOn() throws Exception {
+        BrokerTls tls = certified(2, "security=on");
+        Files.write(directory.resolve("b2/tls/ca.pem"), new byte[0]);
+        tls.refresh(true);
+        assertThat(tls.peers().isOn()).isTrue();
+        tls.refresh(false);
+        assertThat(tls.peers().isOn())
+                .as("a standalone broker needs no authority")
+                .isFalse();
+    }
+
+    @Test
+    void aCertificateThatIsNotValidYetIsUsedOnceItIs() {
+        BrokerTls tls = certified(2);
+        long begin = tls.peers().beginMillis();
+        Identity next = certificates.broker(
+                directory.resolve("b2/tls"), 2, Instant.now().plus(Duration.ofHours(2)));
+        tls.refresh(true);
+        assertThat(tls.peers().beginMillis()).isEqualTo(begin);
+        ahead = Duration.ofHours(2);
+        tls.refresh(true);
+        assertThat(tls.peers().beginMillis())
+                .isEqualTo(next.certificate().getNotBefore().toInstant().toEpochMilli());
     }
 }

@@ -5,14 +5,22 @@ import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** An authority of a test, and the files that it gives to brokers and clients. */
 public final class TestCertificates {
@@ -52,6 +60,24 @@ public final class TestCertificates {
         } catch (GeneralSecurityException e) {
             throw new AssertionError(e);
         }
+    }
+
+    /** Returns another certificate for the key of a broker, which ends at this time. */
+    X509Certificate sameKey(X509Certificate earlier, Instant end) throws Exception {
+        X509CertificateHolder known = new X509CertificateHolder(earlier.getEncoded());
+        X509v3CertificateBuilder next = new X509v3CertificateBuilder(
+                known.getIssuer(),
+                known.getSerialNumber().add(BigInteger.ONE),
+                known.getNotBefore(),
+                Date.from(end),
+                known.getSubject(),
+                known.getSubjectPublicKeyInfo());
+        for (ASN1ObjectIdentifier extension : known.getExtensions().getExtensionOIDs()) {
+            next.addExtension(known.getExtension(extension));
+        }
+        return new JcaX509CertificateConverter()
+                .getCertificate(next.build(new JcaContentSignerBuilder("SHA256withECDSA")
+                        .build(authority.identity().key())));
     }
 
     /** Returns a certificate of a user that is valid from one hour before this time. */

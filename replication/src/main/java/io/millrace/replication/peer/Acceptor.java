@@ -48,6 +48,7 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
     private final Object lock = new Object();
     private final Map<Integer, Accepted> accepted = new HashMap<>();
     private final Map<Integer, PeerAddress> known = new HashMap<>();
+    private final Set<Integer> removed = new HashSet<>();
     private final Map<HelloRefusal, Long> refusals = new EnumMap<>(HelloRefusal.class);
     private final Set<Cause> logged = new HashSet<>();
 
@@ -75,18 +76,31 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
         synchronized (lock) {
             known.clear();
             known.putAll(peers);
-            accepted.forEach((broker, stream) -> {
-                if (!expects(broker, stream.incarnation())) {
-                    stream.channel().close();
-                }
-            });
+            closeUnexpected();
         }
     }
 
-    /** Returns whether a broker may connect. An unknown broker is accepted, because it knows the cluster id. */
+    /** Refuses these brokers for good, and closes their connections. */
+    void refuse(Set<Integer> brokers) {
+        synchronized (lock) {
+            removed.addAll(brokers);
+            closeUnexpected();
+        }
+    }
+
+    private void closeUnexpected() {
+        // A copy: a channel that closes on this thread leaves the table at once.
+        Map.copyOf(accepted).forEach((broker, stream) -> {
+            if (!expects(broker, stream.incarnation())) {
+                stream.channel().close();
+            }
+        });
+    }
+
+    /** Returns whether a broker may connect. An unknown broker is accepted, because it may just have joined. */
     private boolean expects(int broker, int incarnation) {
         PeerAddress peer = known.get(broker);
-        return peer == null || peer.expects(incarnation);
+        return !removed.contains(broker) && (peer == null || peer.expects(incarnation));
     }
 
     @Override
@@ -120,7 +134,9 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
         }
         synchronized (lock) {
             if (!expects(hello.brokerId(), hello.incarnation())) {
-                throw new RefusedException(HelloRefusal.WRONG_INCARNATION, who);
+                throw new RefusedException(
+                        HelloRefusal.WRONG_INCARNATION,
+                        removed.contains(hello.brokerId()) ? who + " was removed" : who);
             }
         }
     }

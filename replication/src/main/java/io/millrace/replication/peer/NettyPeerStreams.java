@@ -164,6 +164,11 @@ public final class NettyPeerStreams implements PeerStreams {
         });
     }
 
+    /** Refuses the streams of brokers that were removed from the cluster, and ends those that are open. */
+    public void refuse(Set<Integer> removed) {
+        acceptor.refuse(removed);
+    }
+
     private PeerLink link(int broker, PeerAddress address) {
         return new PeerLink(
                 config, broker, address, listener, counters(broker), names, announced::values, pulled, loops.next());

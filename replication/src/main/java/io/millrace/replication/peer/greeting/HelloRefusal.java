@@ -10,7 +10,7 @@ public enum HelloRefusal {
     WRONG_CLUSTER(3),
     /** Another broker listens on that address. */
     WRONG_BROKER(4),
-    /** The broker has another disk than the one that the cluster knows. */
+    /** The broker has another disk than the one that the cluster knows, or it was removed. */
     WRONG_INCARNATION(5),
     /** This broker connected to itself. */
     SELF(6);

@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -240,6 +241,19 @@ class GreetingTest {
         await().until(() -> old.status(1).refusal() == HelloRefusal.WRONG_INCARNATION);
         assertThat(old.streams.connected()).isEmpty();
         assertThat(old.events).doesNotContain("refused 1");
+    }
+
+    @Test
+    void endsTheStreamOfARemovedBroker() throws Exception {
+        TestBroker removed = other(2, 5);
+        removed.connectTo(broker);
+        await().until(() -> removed.streams.connected().contains(1));
+
+        broker.streams.refuse(Set.of(2));
+
+        await().until(() -> removed.status(1).refusal() == HelloRefusal.WRONG_INCARNATION);
+        assertThat(removed.streams.connected()).isEmpty();
+        assertServes();
     }
 
     @Test
