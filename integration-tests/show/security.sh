@@ -5,6 +5,7 @@
 #   integration-tests/show/security.sh --only LIST   these points alone, such as 1,4
 #
 # Point 6 needs Chromium, and 'npm ci' in integration-tests/clients/console. The brokers listen on loopback, on free ports.
+# Point 14 needs root: its brokers are in network namespaces, which it makes and removes.
 #
 # Ends with exit code 0 only where every point held.
 set -uo pipefail
@@ -14,14 +15,24 @@ ONLY=""
 while [ $# -gt 0 ]; do
   case "$1" in
     --only) ONLY=",${2:?--only needs numbers},"; shift ;;
-    *) sed -n '2,9p' "$0"; exit 2 ;;
+    *) sed -n '2,10p' "$0"; exit 2 ;;
   esac
   shift
 done
 
 . integration-tests/show/common.sh
-PIDS=()
-trap '[ ${#PIDS[@]} = 0 ] || kill "${PIDS[@]}" 2> /dev/null; wait; rm -rf "$OUT"' EXIT
+PIDS=() NAMESPACES=()
+finish() {
+  local each
+  for each in "${NAMESPACES[@]}"; do
+    ip netns pids "$each" | xargs -r kill -9
+    ip netns del "$each"
+  done
+  [ ${#PIDS[@]} = 0 ] || kill "${PIDS[@]}" 2> /dev/null
+  wait
+  rm -rf "$OUT"
+}
+trap finish EXIT
 umask 077
 export XDG_CONFIG_HOME="$OUT/config" MILLRACE_HEAP=384m
 unset MILLRACE_BOOTSTRAP MILLRACE_CA MILLRACE_TOKEN_FILE
@@ -230,6 +241,63 @@ if wanted 13; then
   same "a certificate" "$(pika "${certificate[@]}")" accepted
   admin cert revoke --user depot > /dev/null
   same "the certificate after millrace cert revoke" "$(pika "${certificate[@]}")" "refused: ProbableAuthenticationError"
+fi
+
+if wanted 14; then
+  title "14. The commands of docs/security.md secure three machines, which are network namespaces"
+  NET="mrsec$$"
+  block() { sed -n '/^## Three machines/,$p' "$1" | awk '/^```/ { fences++; next } fences == 1'; } # PAGE: its commands or settings
+  network() { # The bridge is in namespace 0, the user's machine: no packet leaves the namespaces.
+    local i
+    for i in 0 1 2 3; do
+      ip netns add "$NET-$i" && NAMESPACES+=("$NET-$i") && ip -n "$NET-$i" link set lo up || return 1
+    done
+    ip -n "$NET-0" link add lan type bridge && ip -n "$NET-0" addr add 10.0.0.254/24 dev lan && ip -n "$NET-0" link set lan up || return 1
+    for i in 1 2 3; do
+      ip -n "$NET-0" link add "port$i" type veth peer name eth0 netns "$NET-$i" && ip -n "$NET-0" link set "port$i" master lan up &&
+        ip -n "$NET-$i" addr add "10.0.0.$i/24" dev eth0 && ip -n "$NET-$i" link set eth0 up || return 1
+    done
+  }
+  follow_page() ( # Each machine has a folder for its files. These functions stand in for its programs.
+    set -e
+    export LAUNCHER="$PWD/millrace" PASSWORD_FILE="$OUT/password" XDG_CONFIG_HOME="$OUT/machine-0/config" no_proxy='*'
+    millrace() { "$LAUNCHER" "$@" < "$PASSWORD_FILE"; }
+    systemctl() { "$LAUNCHER" broker --config "$ROOT/etc/millrace/millrace.yaml" < /dev/null > "$ROOT/journal" 2>&1 & }
+    sudo() { shift 2; MILLRACE_DATA_DIRECTORY="$ROOT/var/lib/millrace" "$@"; }
+    chown() { :; }
+    ssh() {
+      [ "$1" != -t ] || shift
+      local id="${1##*.}"; shift
+      local root="$OUT/machine-$id" command="$*"
+      ROOT="$root" ip netns exec "$NET-$id" bash -c "${command//\/etc\//$root/etc/}"
+    }
+    scp() { local to="${*: -1}"; local host="${to%%:*}"; cp "${@:1:$#-1}" "$OUT/machine-${host##*.}${to#*:}"; }
+    export OUT NET
+    export -f millrace systemctl sudo chown ssh scp
+    for i in 1 2 3; do
+      mkdir -p "$OUT/machine-$i/etc/millrace"
+      block docs/deploy.md | sed "s#/var/#$OUT/machine-$i/var/#; /broker-id\|listen.host/s/1\$/$i/" > "$OUT/machine-$i/etc/millrace/millrace.yaml"
+    done
+    commands="$(block docs/security.md)"
+    mkdir -p "$OUT/machine-0" && cd "$OUT/machine-0"
+    timeout --foreground 180 ip netns exec "$NET-0" bash -ec "$commands"
+  )
+  if network; then
+    count="$(block docs/security.md | grep -cvE '^(for |done)')"
+    [ "$count" -le 10 ]
+    verdict $? "at most ten commands: $count"
+    follow_page > "$OUT/page.txt" 2>&1
+    found=$?
+    sed 's/^/  /' "$OUT/page.txt"
+    [ $found = 0 ] || tail -n 5 "$OUT"/machine-*/journal
+    verdict $found "every command succeeds"
+    for i in 1 2 3; do
+      refuses "a client of machine $i without a login" "requires a login" \
+        ip netns exec "$NET-0" ./millrace topic list --bootstrap "10.0.0.$i:7070" --ca "$OUT/machine-0/certs/ca.pem"
+    done
+  else
+    verdict 1 "network namespaces cannot be made: run the script as root"
+  fi
 fi
 
 title "Result"
