@@ -101,7 +101,16 @@ public final class AmqpServer implements AutoCloseable {
     @Override
     public void close() {
         servers.forEach(server -> server.close().awaitUninterruptibly());
+        connections.forEach(channel -> channel.eventLoop().execute(() -> stop(channel)));
+        connections.newCloseFuture().awaitUninterruptibly(1, TimeUnit.SECONDS); // clients answer, and disconnect
         connections.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
         loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
+    }
+
+    private static void stop(Channel channel) {
+        Connection connection = channel.pipeline().get(Connection.class);
+        if (connection != null) {
+            connection.stop();
+        }
     }
 }

@@ -45,6 +45,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final int CLOSE_SECONDS = 5;
     private static final int BLOCKED_MILLIS = 200;
 
+    /** RabbitMQ's text, which programs match. */
+    private static final String SHUTDOWN = "broker forced connection closure with reason 'shutdown'";
+
     private final Services services;
     private final FrameDecoder decoder;
     private final Channel socket;
@@ -67,7 +70,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.decoder = decoder;
         this.socket = socket;
         this.logins = new AmqpLogins(services.logins());
-        this.keepAlive = new KeepAlive(this, services.nanos(), services.stallTime());
+        this.keepAlive = new KeepAlive(this, services.nanos());
         this.memory = new BodyMemory(services.budget(), loop(), services.maxBodyBytes());
     }
 
@@ -108,12 +111,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext any, Object message) {
+        if (message instanceof Frame.OfHeartbeat beat && beat.channel() == 0) {
+            return; // it has no reply, so a client with a full socket is read until its next method
+        }
         waiting.add(message);
         run();
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext any) {
+        keepAlive.received();
         flush();
     }
 
@@ -144,7 +151,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext any) {
-        readOn();
+        keepAlive.writable(socket.isWritable());
+        if (socket.isWritable()) {
+            readOn();
+        }
     }
 
     /** Receives nothing until {@link #release} is called as often. */
@@ -210,7 +220,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void receive(Object message) {
-        keepAlive.received();
         if (message instanceof Frame frame) {
             int method = frame instanceof Frame.OfMethod called ? called.id() : 0;
             attempt(frame.channel(), method, () -> receive(frame));
@@ -266,9 +275,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void receiveOnConnection(Frame frame) {
-        if (frame instanceof Frame.OfHeartbeat) {
-            return;
-        }
         if (!(frame instanceof Frame.OfMethod called)) {
             throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "channel 0 has no contents");
         }
@@ -371,6 +377,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
         send(0, ServerMethod.connectionClose(why.code(), why.text(), method));
         var unused = loop().schedule(this::disconnect, CLOSE_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Closes the connection because the broker stops. The reply makes clients connect to another broker. */
+    void stop() {
+        if (handshake.isOpen()) {
+            fail(new AmqpException(ReplyCode.CONNECTION_FORCED, SHUTDOWN), 0);
+        } else {
+            disconnect();
+        }
     }
 
     private void endChannels() {

@@ -1,40 +1,38 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.state.Heartbeat;
 import io.millrace.amqp.wire.FrameWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The timers of a connection. It sends heartbeats, and disconnects a client that sends nothing for three intervals. The
- * time during which the connection is not read does not count: heartbeats of the client then wait in the socket. It
- * also extends the leases of the messages that the client has.
+ * The timers of a connection. It sends heartbeats, and disconnects a silent or stalled client ({@link Heartbeat}). The
+ * time during which the connection is not read does not count as silence: heartbeats of the client then wait in the
+ * socket.
  */
 final class KeepAlive {
+    private static final Logger LOG = LoggerFactory.getLogger(KeepAlive.class);
     private static final Duration LOGIN = Duration.ofSeconds(10);
-    private static final Duration LEASES = Duration.ofSeconds(5);
-    private static final int MOST_SILENT_INTERVALS = 3;
+    private static final Duration TICK = Duration.ofSeconds(5);
 
     private final Connection connection;
     private final LongSupplier nanos;
-    private final Duration stallTime;
-    private @Nullable Future<?> heartbeats;
-    private @Nullable Future<?> leases;
-    private final Future<?> login;
-    private long receivedNanos;
-    private long writableNanos;
+    private final List<Future<?>> timers = new ArrayList<>();
+    private Heartbeat heartbeat;
 
-    KeepAlive(Connection connection, LongSupplier nanos, Duration stallTime) {
+    KeepAlive(Connection connection, LongSupplier nanos) {
         this.connection = connection;
         this.nanos = nanos;
-        this.stallTime = stallTime;
-        this.receivedNanos = nanos.getAsLong();
-        this.writableNanos = receivedNanos;
-        this.login = connection.loop().schedule(this::checkLogin, LOGIN.toSeconds(), TimeUnit.SECONDS);
+        this.heartbeat = new Heartbeat(0, nanos.getAsLong());
+        timers.add(connection.loop().schedule(this::checkLogin, LOGIN.toSeconds(), TimeUnit.SECONDS));
     }
 
     private void checkLogin() {
@@ -45,52 +43,54 @@ final class KeepAlive {
 
     /** Notes that the client has sent something. */
     void received() {
-        receivedNanos = nanos.getAsLong();
+        heartbeat.received(nanos.getAsLong());
+    }
+
+    /** Notes that the socket has become full, or has room again. */
+    void writable(boolean isWritable) {
+        heartbeat.writable(isWritable, nanos.getAsLong());
     }
 
     /** @param seconds the agreed interval of heartbeats; 0: there are none */
     void start(int seconds) {
+        heartbeat = new Heartbeat(seconds, nanos.getAsLong());
         if (seconds > 0) {
-            long halfMillis = seconds * 500L;
-            heartbeats = connection
-                    .loop()
-                    .scheduleAtFixedRate(() -> beat(seconds), halfMillis, halfMillis, TimeUnit.MILLISECONDS);
+            repeat(this::beat, seconds * 500L);
         }
-        leases = connection
-                .loop()
-                .scheduleAtFixedRate(this::extend, LEASES.toSeconds(), LEASES.toSeconds(), TimeUnit.SECONDS);
+        repeat(this::tick, TICK.toMillis());
     }
 
-    private void beat(int seconds) {
+    private void repeat(Runnable task, long millis) {
+        timers.add(connection.loop().scheduleAtFixedRate(task, millis, millis, TimeUnit.MILLISECONDS));
+    }
+
+    private void beat() {
         Channel socket = connection.socket();
-        ByteBuf out = socket.alloc().buffer(8);
-        FrameWriter.heartbeat(out);
-        var unused = socket.writeAndFlush(out);
+        if (socket.isWritable()) {
+            ByteBuf out = socket.alloc().buffer(8);
+            FrameWriter.heartbeat(out);
+            var unused = socket.writeAndFlush(out);
+        }
         if (!connection.isReading()) {
             received();
-        } else if (nanos.getAsLong() - receivedNanos
-                > TimeUnit.SECONDS.toNanos((long) seconds * MOST_SILENT_INTERVALS)) {
-            connection.disconnect();
+        } else if (heartbeat.isSilent(nanos.getAsLong())) {
+            disconnect("it has missed three heartbeats. A client that works for longer needs a longer interval");
         }
     }
 
-    private void extend() {
-        long now = nanos.getAsLong();
-        if (connection.socket().isWritable()) {
-            writableNanos = now;
-        } else if (now - writableNanos > stallTime.toNanos()) {
-            connection.disconnect();
+    private void tick() {
+        if (heartbeat.isStalled(nanos.getAsLong())) {
+            disconnect("it has not read its socket for an hour or more. Lower its prefetch");
         }
         connection.channels().forEach(ClientChannel::tick);
     }
 
+    private void disconnect(String why) {
+        LOG.info("{} is disconnected: {}", connection, why);
+        connection.disconnect();
+    }
+
     void close() {
-        login.cancel(false);
-        if (heartbeats != null) {
-            heartbeats.cancel(false);
-        }
-        if (leases != null) {
-            leases.cancel(false);
-        }
+        timers.forEach(timer -> timer.cancel(false));
     }
 }

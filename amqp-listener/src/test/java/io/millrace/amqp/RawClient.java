@@ -1,0 +1,87 @@
+package io.millrace.amqp;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Method;
+import com.rabbitmq.client.impl.AMQImpl;
+import com.rabbitmq.client.impl.Frame;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+
+/** A client with one open channel. It reads its socket and sends heartbeats only when the test says so. */
+final class RawClient implements AutoCloseable {
+    private final Socket socket = new Socket();
+    private final DataInputStream in;
+    private final DataOutputStream out;
+
+    RawClient(int port, int heartbeatSeconds) throws IOException {
+        socket.setReceiveBufferSize(64 << 10);
+        socket.setSoTimeout(30_000);
+        socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+        out = new DataOutputStream(socket.getOutputStream());
+        out.write("AMQP\0\0\u0009\u0001".getBytes(ISO_8859_1));
+        send(0, new AMQP.Connection.StartOk.Builder().response("\0guest\0guest").build());
+        send(
+                0,
+                new AMQP.Connection.TuneOk.Builder()
+                        .channelMax(2_047)
+                        .frameMax(131_072)
+                        .heartbeat(heartbeatSeconds)
+                        .build());
+        send(0, new AMQP.Connection.Open.Builder().virtualHost("/").build());
+        send(new AMQP.Channel.Open.Builder().build());
+        skipTo(AMQP.Channel.OpenOk.class);
+    }
+
+    private void send(int channel, Method method) throws IOException {
+        ((com.rabbitmq.client.impl.Method) method).toFrame(channel).writeTo(out);
+    }
+
+    void send(Method method) throws IOException {
+        send(1, method);
+    }
+
+    void heartbeat() throws IOException {
+        new Frame(AMQP.FRAME_HEARTBEAT, 0).writeTo(out);
+    }
+
+    /** Starts a consumer whose tag is the name of its queue. */
+    void consume(String queue, boolean noAck) throws IOException {
+        send(new AMQP.Basic.Consume.Builder()
+                .queue(queue)
+                .consumerTag(queue)
+                .noAck(noAck)
+                .build());
+    }
+
+    Frame nextFrame() throws IOException {
+        return Frame.readFrom(in, () -> Integer.MAX_VALUE);
+    }
+
+    /** Reads up to the next method of a type. Returns the number of deliveries before it. */
+    int skipTo(Class<? extends Method> type) throws IOException {
+        int deliveries = 0;
+        while (true) {
+            Frame frame = nextFrame();
+            if (frame.getType() == AMQP.FRAME_METHOD) {
+                Method method = AMQImpl.readMethodFrom(frame.getInputStream());
+                if (type.isInstance(method)) {
+                    return deliveries;
+                }
+                deliveries += method instanceof AMQP.Basic.Deliver ? 1 : 0;
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}
