@@ -3,6 +3,7 @@ package io.millrace.amqp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
@@ -20,6 +21,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Consumers that pause, return messages, or end. */
 final class ConsumerLifeTest extends BrokerFixture {
@@ -84,6 +86,67 @@ final class ConsumerLifeTest extends BrokerFixture {
             }
             channel.basicAck(tag, false);
         }
+    }
+
+    /** Messages that the broker has read ahead are waiting when the queue ends. */
+    @Test
+    @Timeout(SECONDS)
+    void aFastConsumerGetsNothingAfterItsQueueIsDeleted() throws Exception {
+        channel.queueDeclare("deleted", true, false, false, null);
+        publish("deleted", 1_000, 4);
+        CompletableFuture<String> cancelled = new CompletableFuture<>();
+        channel.basicQos(1);
+        channel.basicConsume("deleted", false, (tag, delivery) -> deliveries.add(delivery), cancelled::complete);
+
+        try (Connection other = broker.clients().newConnection()) {
+            Channel deleting = other.createChannel();
+            for (int done = 0; !cancelled.isDone() || !deliveries.isEmpty(); done++) {
+                if (done == 50) {
+                    deleting.queueDeleteNoWait("deleted", false, false);
+                }
+                Delivery next = deliveries.poll(10, TimeUnit.MILLISECONDS);
+                if (next != null) {
+                    // The consumer is slower than the queue, and fast enough for a read-ahead.
+                    assertThat(deliveries.poll(5, TimeUnit.MILLISECONDS)).isNull();
+                    channel.basicAck(next.getEnvelope().getDeliveryTag(), false);
+                }
+            }
+        }
+
+        // The client closes its connection when it gets a message under a cancelled tag.
+        channel.queueDeclare("deleted", true, false, false, null);
+        assertThat(deliveries).isEmpty();
+    }
+
+    /** The socket stays full for longer than the queue keeps the leases of a session that has ended. */
+    @Test
+    @FullStage
+    void messagesWithoutAcksThatAreWrittenAfterACancelAreNotDeliveredAgain() throws Exception {
+        int count = 1_000;
+        channel.queueDeclare("unwritten", true, false, false, null);
+        publish("unwritten", count, 16 << 10);
+        try (RawClient blocked = new RawClient(broker.port(), 0)) {
+            blocked.consume("unwritten", true);
+            awaitSteady("unwritten", Duration.ofSeconds(1));
+            blocked.send(
+                    new AMQP.Basic.Cancel.Builder().consumerTag("unwritten").build());
+            awaitSteady("unwritten", Duration.ofSeconds(7));
+
+            int written = blocked.skipTo(AMQP.Basic.CancelOk.class);
+
+            assertThat(written).isBetween(1, count - 1);
+            assertThat(channel.messageCount("unwritten")).isEqualTo(count - written);
+        }
+    }
+
+    /** Waits until the number of ready messages has not changed for a time. */
+    private void awaitSteady(String queue, Duration time) {
+        long[] last = {-1};
+        Awaitility.await().during(time).atMost(Duration.ofSeconds(SECONDS)).until(() -> {
+            long before = last[0];
+            last[0] = channel.messageCount(queue);
+            return last[0] == before;
+        });
     }
 
     @Test

@@ -176,15 +176,21 @@ final class LedSession {
             open.settle(wanted, answer);
         } else {
             Fault fault = isOver
-                    ? Fault.of(ErrorCode.UNKNOWN_QUEUE, "", "The queue was deleted.")
+                    ? Fault.of(ErrorCode.UNKNOWN_QUEUE, "", "The queue was deleted, or the worker has left it.")
                     : Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", "The queue has no leader at the moment. Try again.");
             answer.accept(Collections.nCopies(wanted.size(), Settled.failed(fault)));
         }
     }
 
+    /** Whether the queue is gone, or the worker has left it. */
+    boolean isOver() {
+        return isOver;
+    }
+
     void left() {
         isOver = true;
         QueueDispatch.Session open = session;
+        session = null;
         if (open != null) {
             open.left();
         }

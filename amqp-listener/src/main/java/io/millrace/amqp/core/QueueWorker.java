@@ -7,12 +7,18 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A consumer's session with a queue. It extends the leases of the messages that the client has, and repeats a
@@ -22,6 +28,9 @@ public final class QueueWorker {
     private static final int MOST_SETTLEMENTS = 1_000;
     private static final int MOST_TRIES = 600;
     private static final int PAUSE_MILLIS = 100;
+
+    /** How long a worker that leaves waits for the leader to confirm that no delivery is on its way. */
+    private static final int DRAIN_SECONDS = 5;
 
     private final AmqpQueue queue;
     private final EventLoop loop;
@@ -36,6 +45,9 @@ public final class QueueWorker {
     private final List<Held> acked = new ArrayList<>();
 
     private boolean isLeaving;
+
+    /** Ends the wait of a worker that leaves for its last deliveries; null: it does not wait. */
+    private @Nullable Future<?> drainTimeout;
 
     /** Receives what the queue sends, on the connection's event loop. */
     public interface Client {
@@ -59,6 +71,14 @@ public final class QueueWorker {
     }
 
     /**
+     * The result of an extension.
+     *
+     * @param isComplete whether the leader has decided about each lease
+     * @param lost the messages whose leases had ended
+     */
+    public record Extension(boolean isComplete, Set<Held> lost) {}
+
+    /**
      * @param onLeft called when the session has ended
      * @throws io.millrace.error.FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY
      */
@@ -72,6 +92,16 @@ public final class QueueWorker {
 
     public AmqpQueue queue() {
         return queue;
+    }
+
+    /** Returns the length of the queue's leases. */
+    public Duration lease() {
+        return Duration.ofMillis(queue.entry().settings().leaseMillis());
+    }
+
+    /** Whether the queue is gone, or the worker has left it. */
+    public boolean isOver() {
+        return session.isOver();
     }
 
     private final class Receiver implements LedSession.Receiver {
@@ -97,7 +127,11 @@ public final class QueueWorker {
 
         @Override
         public void drained() {
-            client.drained(QueueWorker.this);
+            if (isLeaving) {
+                stopWaiting();
+            } else {
+                client.drained(QueueWorker.this);
+            }
         }
 
         @Override
@@ -114,16 +148,30 @@ public final class QueueWorker {
         session.drain();
     }
 
-    /** Ends the session once all settlements are answered. Messages that the client has must be given back before. */
+    /**
+     * Ends the session once all settlements are answered, and no delivery is on its way. Messages that the client has
+     * must be given back before.
+     */
     public void leave() {
         sendAcks();
         isLeaving = true;
-        session.drain(); // else the queue would deliver what the client gives back to the same worker
+        if (!session.isOver()) {
+            drainTimeout = loop.schedule(this::stopWaiting, DRAIN_SECONDS, TimeUnit.SECONDS);
+            session.drain(); // else the queue would deliver what the client gives back to the same worker
+        }
+        leaveIfDone();
+    }
+
+    private void stopWaiting() {
+        if (drainTimeout != null) {
+            drainTimeout.cancel(false);
+            drainTimeout = null;
+        }
         leaveIfDone();
     }
 
     private void leaveIfDone() {
-        if (isLeaving && unanswered == 0) {
+        if (isLeaving && unanswered == 0 && drainTimeout == null) {
             isLeaving = false;
             session.left();
             onLeft.run();
@@ -167,11 +215,48 @@ public final class QueueWorker {
         settle(all, returned);
     }
 
-    /** Extends the leases of messages that the client has. */
-    public void extend(Collection<Held> messages) {
-        List<Settling> wanted = each(messages, Kind.EXTEND);
-        for (int from = 0; from < wanted.size(); from += MOST_SETTLEMENTS) {
-            session.settle(wanted.subList(from, Math.min(wanted.size(), from + MOST_SETTLEMENTS)), results -> {});
+    /**
+     * Extends the leases of messages that the client has.
+     *
+     * @param then called on the event loop; never, if there are no messages or the leader does not answer
+     */
+    public void extend(List<Held> messages, Consumer<Extension> then) {
+        new ExtensionRequests(messages, then).send();
+    }
+
+    /** Collects the answers to the requests of one extension. */
+    private final class ExtensionRequests {
+        private final List<Held> messages;
+        private final Consumer<Extension> then;
+        private final Set<Held> lost = new HashSet<>();
+        private int answered;
+        private boolean isComplete = true;
+
+        ExtensionRequests(List<Held> messages, Consumer<Extension> then) {
+            this.messages = messages;
+            this.then = then;
+        }
+
+        void send() {
+            for (int from = 0; from < messages.size(); from += MOST_SETTLEMENTS) {
+                List<Held> some = messages.subList(from, Math.min(messages.size(), from + MOST_SETTLEMENTS));
+                session.settle(each(some, Kind.EXTEND), results -> loop.execute(() -> answered(some, results)));
+            }
+        }
+
+        private void answered(List<Held> some, List<Settled> results) {
+            for (int i = 0; i < some.size(); i++) {
+                Fault fault = results.get(i).fault();
+                if (fault != null && fault.code() == ErrorCode.LEASE_EXPIRED) {
+                    lost.add(some.get(i));
+                } else if (fault != null) {
+                    isComplete = false;
+                }
+            }
+            answered += some.size();
+            if (answered == messages.size()) {
+                then.accept(new Extension(isComplete, lost));
+            }
         }
     }
 

@@ -126,9 +126,8 @@ final class ClientChannel {
         messages.flush();
     }
 
-    /** Extends leases, and ends idle sessions. Called every few seconds. */
+    /** Ends idle sessions. Called every few seconds. */
     void tick() {
-        messages.extend();
         gets.endIdle();
     }
 
@@ -138,7 +137,7 @@ final class ClientChannel {
             if (!connection
                     .caller()
                     .may(Operation.READ, Resource.queue(worker.queue().name()))) {
-                subscriptions.revoke(worker);
+                subscriptions.ended(worker);
                 gets.ended(worker);
                 messages.revoke(worker);
             }

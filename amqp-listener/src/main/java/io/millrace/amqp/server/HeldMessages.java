@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The messages that a client has on a channel, until it acks them or gives them back. */
@@ -27,6 +28,7 @@ final class HeldMessages {
     private final Outstanding outstanding;
     private final LongSupplier nanos;
     private final Consumer<Subscription> onRoom;
+    private final LeaseKeeper leases;
     private final UnackedTags<Held> unacked = new UnackedTags<>();
     private final Map<QueueWorker, Subscription> subscriptions = new HashMap<>();
 
@@ -49,19 +51,22 @@ final class HeldMessages {
     private record Uncommitted(Map<Long, Held> messages, Consumer<List<Held>> how) {}
 
     /** @param onRoom called when a consumer with a prefetch may have room for messages */
-    HeldMessages(Outstanding outstanding, LongSupplier nanos, Consumer<Subscription> onRoom) {
+    HeldMessages(Connection connection, Outstanding outstanding, Consumer<Subscription> onRoom) {
         this.outstanding = outstanding;
-        this.nanos = nanos;
+        this.nanos = connection.services().nanos();
         this.onRoom = onRoom;
+        this.leases = new LeaseKeeper(connection, this::all);
     }
 
     void begin(Subscription subscription) {
         subscriptions.put(subscription.worker(), subscription);
+        leases.add(subscription);
     }
 
     /** Returns the delivery tag of a message that goes to the client. */
     long add(Subscription subscription, Held message, boolean isAcked) {
         if (!isAcked) {
+            subscription.write(1);
             unwritten.add(message);
             return unacked.skip();
         }
@@ -70,14 +75,18 @@ final class HeldMessages {
     }
 
     /** Settles messages that the client does not ack, after their write has ended. */
-    void written(List<Held> messages, boolean isWritten) {
+    void written(Subscription subscription, List<Held> messages, boolean isWritten) {
         messages.forEach(unwritten::remove);
+        subscription.write(-messages.size());
         if (isWritten) {
             ack(messages);
-            flush();
         } else {
             release(messages);
         }
+        if (subscription.isFinished()) {
+            finished.add(subscription);
+        }
+        flush();
     }
 
     void ack(ClientMethod.Ack method) {
@@ -174,8 +183,11 @@ final class HeldMessages {
 
     private @Nullable Subscription forget(QueueWorker worker, int count) {
         Subscription subscription = subscriptions.get(worker);
-        if (subscription != null && subscription.hold(-count)) {
-            finished.add(subscription);
+        if (subscription != null) {
+            subscription.hold(-count);
+            if (subscription.isFinished()) {
+                finished.add(subscription);
+            }
         }
         return subscription;
     }
@@ -250,7 +262,7 @@ final class HeldMessages {
         Subscription subscription = subscriptions.get(worker);
         if (subscription != null && revoked.add(worker)) {
             release(unacked.all().stream().filter(one -> one.worker() == worker).toList());
-            leave(subscription);
+            abandon(subscription);
         }
     }
 
@@ -261,20 +273,38 @@ final class HeldMessages {
                 : some.stream().filter(one -> !revoked.contains(one.worker())).toList();
     }
 
-    /** Ends the session of a subscription that has no messages. */
-    void leave(Subscription subscription) {
+    /** Sends a subscription no further messages. Its session ends when its last message is settled. */
+    void cancel(Subscription subscription) {
+        subscription.cancel();
+        if (subscription.isFinished()) {
+            flush();
+            leave(subscription);
+        }
+    }
+
+    /** Cancels a subscription whose messages were given back. Only unwritten messages keep its session. */
+    private void abandon(Subscription subscription) {
+        subscription.holdNone();
+        cancel(subscription);
+        if (!subscription.isFinished()) {
+            subscription.worker().drain();
+        }
+    }
+
+    private void leave(Subscription subscription) {
         if (subscriptions.remove(subscription.worker()) != null) {
+            leases.remove(subscription);
             subscription.worker().leave();
         }
     }
 
-    /** Extends the leases of all messages that the client has. */
-    void extend() {
-        each(held(unacked.all()), QueueWorker::extend);
-        each(held(unwritten), QueueWorker::extend);
+    /** Returns all messages that need their leases. */
+    private Stream<Held> all() {
+        List<Held> unsettled = new ArrayList<>(unacked.all());
         if (uncommitted != null) {
-            uncommitted.forEach(one -> each(one.messages().values(), QueueWorker::extend));
+            uncommitted.forEach(one -> unsettled.addAll(one.messages().values()));
         }
+        return Stream.concat(held(unsettled).stream(), unwritten.stream());
     }
 
     /** Returns all messages to their queues, and ends all sessions. */
@@ -282,6 +312,6 @@ final class HeldMessages {
         flush();
         rollback();
         giveBack(held(unacked.takeAll()));
-        List.copyOf(subscriptions.values()).forEach(this::leave);
+        List.copyOf(subscriptions.values()).forEach(this::abandon);
     }
 }

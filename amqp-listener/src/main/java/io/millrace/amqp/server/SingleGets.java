@@ -169,14 +169,18 @@ final class SingleGets implements QueueWorker.Client {
                 connection.handshake().frame());
         var unused = connection.socket().writeAndFlush(out).addListener(written -> {
             if (!wanted.isAcked) {
-                messages.written(List.of(one.held()), written.isSuccess());
+                messages.written(wanted.reader, List.of(one.held()), written.isSuccess());
             }
         });
     }
 
     @Override
     public void ended(QueueWorker worker) {
-        readers.values().removeIf(reader -> reader.worker() == worker);
+        Subscription reader = readers.get(worker.queue().name());
+        if (reader != null && reader.worker() == worker) {
+            readers.remove(worker.queue().name());
+            messages.cancel(reader);
+        }
         emptyNanos.remove(worker);
         Current wanted = current;
         if (wanted != null && wanted.reader.worker() == worker) {
@@ -197,9 +201,6 @@ final class SingleGets implements QueueWorker.Client {
         Map.copyOf(readers).forEach((name, reader) -> {
             if (!polled.contains(name)) {
                 ended(reader.worker());
-                if (reader.cancel()) {
-                    messages.leave(reader);
-                }
             }
         });
         polled.clear();

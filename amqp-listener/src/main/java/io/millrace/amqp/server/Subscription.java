@@ -21,6 +21,7 @@ final class Subscription {
     private final boolean isAcked;
     private @Nullable ReadAhead<Arrived> ahead;
     private int held;
+    private int unwritten;
     private int writtenMessages;
     private long writtenBytes;
     private boolean isOver;
@@ -90,16 +91,34 @@ final class Subscription {
         return isOver;
     }
 
-    /** Changes the number of messages that the client has. Returns whether the session can end now. */
-    boolean hold(int more) {
+    /** Changes the number of messages that the client has to settle. */
+    void hold(int more) {
         held += more;
-        return isOver && held == 0;
     }
 
-    /** Ends the consumer: no further message is sent to it. Returns whether the session can end now. */
-    boolean cancel() {
+    /** Changes the number of messages without acks that wait for room in the socket. */
+    void write(int more) {
+        unwritten += more;
+    }
+
+    /** Notes that the client has no messages to settle any more. */
+    void holdNone() {
+        held = 0;
+    }
+
+    /** Whether no message is with the client, or in its socket. */
+    boolean isEmpty() {
+        return held == 0 && unwritten == 0;
+    }
+
+    /** Ends the consumer: no further message is sent to it. */
+    void cancel() {
         isOver = true;
-        return held == 0;
+    }
+
+    /** Whether the session can end. */
+    boolean isFinished() {
+        return isOver && isEmpty();
     }
 
     /** The client does not want a reply to its cancel. */

@@ -51,7 +51,7 @@ final class Subscriptions implements QueueWorker.Client {
         this.connection = connection;
         this.channel = channel;
         this.outstanding = outstanding;
-        this.messages = new HeldMessages(outstanding, connection.services().nanos(), this::room);
+        this.messages = new HeldMessages(connection, outstanding, this::room);
     }
 
     /** Returns the messages that the client has. */
@@ -147,12 +147,7 @@ final class Subscriptions implements QueueWorker.Client {
     public void drained(QueueWorker worker) {
         Subscription subscription = byWorker.get(worker);
         if (subscription != null && cancelled.remove(subscription)) {
-            forget(subscription);
-            giveBackWaiting(subscription);
-            if (subscription.cancel()) {
-                messages.flush();
-                messages.leave(subscription);
-            }
+            finish(subscription);
             if (!subscription.isQuiet()) {
                 connection.send(channel, ServerMethod.cancelOk(subscription.tag()));
             }
@@ -161,6 +156,13 @@ final class Subscriptions implements QueueWorker.Client {
             subscription.begin();
             fill(subscription); // from now on it has credit for what fits
         }
+    }
+
+    /** Ends a consumer. What the client has not acked stays with the channel. */
+    private void finish(Subscription subscription) {
+        forget(subscription);
+        giveBackWaiting(subscription);
+        messages.cancel(subscription);
     }
 
     private void forget(Subscription subscription) {
@@ -179,19 +181,9 @@ final class Subscriptions implements QueueWorker.Client {
             drained(worker);
             return;
         }
-        forget(subscription);
+        finish(subscription);
         if (connection.handshake().takesCancels()) {
             connection.send(channel, ServerMethod.cancel(subscription.tag()));
-        }
-    }
-
-    /** Cancels a consumer whose user may not read the queue any more. */
-    void revoke(QueueWorker worker) {
-        Subscription subscription = byWorker.get(worker);
-        if (subscription != null) {
-            var unused = subscription.cancel();
-            giveBackWaiting(subscription);
-            ended(worker);
         }
     }
 
@@ -297,7 +289,7 @@ final class Subscriptions implements QueueWorker.Client {
 
     private void written(Subscription subscription, List<Held> held, boolean isWritten) {
         if (!subscription.isAcked()) {
-            messages.written(held, isWritten);
+            messages.written(subscription, held, isWritten);
         }
         if (!isEnded && !cancelled.contains(subscription) && !subscription.isOver()) {
             subscription.written(
