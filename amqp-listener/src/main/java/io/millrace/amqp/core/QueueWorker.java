@@ -61,6 +61,9 @@ public final class QueueWorker {
 
         /** A number of settlements were answered. */
         void settled(int count);
+
+        /** An ack had no effect, since the lease of its message had ended. */
+        void ackedLate();
     }
 
     /** A message that was delivered. */
@@ -320,6 +323,9 @@ public final class QueueWorker {
             } else {
                 // A late settlement has no reply in AMQP: another client has the message.
                 count += (int) (one.to() - one.offset());
+                if (fault != null && fault.code() == ErrorCode.LEASE_EXPIRED && one.kind() == Kind.ACK) {
+                    client.ackedLate();
+                }
             }
         }
         if (count > 0) {

@@ -17,6 +17,7 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 
 /** The server for AMQP clients. A fixed number of threads serves all connections. */
 public final class AmqpServer implements AutoCloseable {
@@ -30,6 +31,7 @@ public final class AmqpServer implements AutoCloseable {
     private final ServerBootstrap bootstrap;
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final List<Channel> servers = new ArrayList<>();
+    private final LongAdder lateAcks = new LongAdder();
 
     public AmqpServer(EventLoopGroup loops, Services services, int maxConnections) {
         this.loops = loops;
@@ -50,7 +52,7 @@ public final class AmqpServer implements AutoCloseable {
                         services.logins().accepted(channel);
                         services.tls().accept(channel);
                         FrameDecoder decoder = new FrameDecoder();
-                        channel.pipeline().addLast(decoder, new Connection(services, decoder, channel));
+                        channel.pipeline().addLast(decoder, new Connection(services, decoder, channel, lateAcks));
                     }
                 });
     }
@@ -96,6 +98,11 @@ public final class AmqpServer implements AutoCloseable {
 
     public int connections() {
         return connections.size();
+    }
+
+    /** Returns the number of acks that had no effect, since the leases of their messages had ended. */
+    public long lateAcks() {
+        return lateAcks.sum();
     }
 
     @Override

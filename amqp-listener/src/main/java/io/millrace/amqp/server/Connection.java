@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +52,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final Services services;
     private final FrameDecoder decoder;
     private final Channel socket;
+    private final LongAdder lateAcks;
     private final AmqpLogins logins;
     private final Handshake handshake = new Handshake();
     private final KeepAlive keepAlive;
@@ -65,10 +67,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private Caller caller = Caller.UNKNOWN;
     private @Nullable Future<?> loginWatch;
 
-    Connection(Services services, FrameDecoder decoder, Channel socket) {
+    Connection(Services services, FrameDecoder decoder, Channel socket, LongAdder lateAcks) {
         this.services = services;
         this.decoder = decoder;
         this.socket = socket;
+        this.lateAcks = lateAcks;
         this.logins = new AmqpLogins(services.logins());
         this.keepAlive = new KeepAlive(this, services.nanos());
         this.memory = new BodyMemory(services.budget(), loop(), services.maxBodyBytes());
@@ -89,6 +92,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     Services services() {
         return services;
+    }
+
+    /** Returns the counter of all connections. */
+    LongAdder lateAcks() {
+        return lateAcks;
     }
 
     BodyMemory memory() {

@@ -193,6 +193,11 @@ final class SingleGets implements QueueWorker.Client {
         outstanding.done(count);
     }
 
+    @Override
+    public void ackedLate() {
+        connection.lateAcks().increment();
+    }
+
     /** Ends the sessions without a get since the last call, so that their queues count as unused. */
     void endIdle() {
         if (!connection.isReading()) {

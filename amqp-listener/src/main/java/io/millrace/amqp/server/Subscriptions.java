@@ -193,6 +193,11 @@ final class Subscriptions implements QueueWorker.Client {
     }
 
     @Override
+    public void ackedLate() {
+        connection.lateAcks().increment();
+    }
+
+    @Override
     public void delivered(QueueWorker worker, List<Arrived> arrived) {
         Subscription subscription = byWorker.get(worker);
         if (subscription == null || isEnded) {

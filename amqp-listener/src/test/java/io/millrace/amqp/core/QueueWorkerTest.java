@@ -115,6 +115,11 @@ final class QueueWorkerTest {
         public void settled(int count) {
             events.add("settled " + count);
         }
+
+        @Override
+        public void ackedLate() {
+            events.add("late");
+        }
     }
 
     private void deliver() {
@@ -150,6 +155,14 @@ final class QueueWorkerTest {
         socket.runScheduledPendingTasks();
         deliver();
         assertThat(events).containsExactly("left", "settled 1");
+    }
+
+    @Test
+    void eachLateAckOfARangeCountsOnce() {
+        worker.ack(held(2));
+        answer(EXPIRED);
+        answer(EXPIRED);
+        assertThat(events).containsExactly("ACK", "ACK", "late", "late", "settled 2");
     }
 
     @Test
