@@ -3,7 +3,9 @@ package io.millrace.broker.forward;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Context;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.millrace.broker.access.Access;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
@@ -25,6 +27,8 @@ import io.millrace.v1.PurgeQueueRequest;
 import io.millrace.v1.QueuePartition;
 import io.millrace.v1.QueuePartitionReason;
 import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.WorkRequest;
+import io.millrace.v1.WorkResponse;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -75,8 +79,9 @@ public final class RemoteQueues implements AutoCloseable {
      * The state of a queue at its leader.
      *
      * @param pending unfinished messages, with those that workers have
+     * @param consumers workers at all brokers that wait for messages
      */
-    public record Status(long pending, long leased, QueueReason reason) {}
+    public record Status(long pending, long leased, int consumers, QueueReason reason) {}
 
     /** Returns the other broker that leads the queues of a topic, or {@link #HERE}. */
     public int leader(Topic topic) {
@@ -108,20 +113,31 @@ public final class RemoteQueues implements AutoCloseable {
      * Adds a worker at another broker.
      *
      * @param id the same on each stream of the worker
+     * @param isPolling the worker only asks for single messages, and does not count as a consumer
      * @param line called on network threads
      */
-    public QueueDispatch.Session join(int broker, String queue, UUID id, WorkerLine line) {
-        return WorkRelay.begin(
+    public QueueDispatch.Session join(int broker, String queue, UUID id, boolean isPolling, WorkerLine line) {
+        ClientCall<WorkRequest, WorkResponse> call = leaders.call(
                 broker,
-                leaders.call(
-                        broker,
-                        Leaders.Use.WRITE,
-                        QueueServiceGrpc.getWorkMethod(),
-                        Origin.within(own, () -> Origin.with(Origin.current(), CallOptions.DEFAULT))),
-                outcomes,
-                queue,
-                id,
-                line);
+                Leaders.Use.WRITE,
+                QueueServiceGrpc.getWorkMethod(),
+                Origin.within(own, () -> Origin.with(Origin.current(), CallOptions.DEFAULT)));
+        return WorkRelay.begin(broker, isPolling ? polling(call) : call, outcomes, queue, id, line);
+    }
+
+    /** Returns a call whose Hello says that the worker polls. */
+    private static ClientCall<WorkRequest, WorkResponse> polling(ClientCall<WorkRequest, WorkResponse> call) {
+        return new SimpleForwardingClientCall<>(call) {
+            @Override
+            public void sendMessage(WorkRequest request) {
+                super.sendMessage(
+                        request.hasHello()
+                                ? request.toBuilder()
+                                        .setHello(request.getHello().toBuilder().setPolling(true))
+                                        .build()
+                                : request);
+            }
+        };
     }
 
     /** Returns the state of a queue. Blocks for up to the deadline. */
@@ -145,10 +161,13 @@ public final class RemoteQueues implements AutoCloseable {
                         ExplainQueueRequest.newBuilder().setQueue(queue).build(),
                         deadlineNanos)
                 .getPartitions(0);
+        QueueReason why = QueueReason.valueOf(reason.getReason().name());
+        int atLeast = why == QueueReason.NO_WORKERS ? 0 : 1; // earlier releases do not count consumers
         return new Status(
                 partition.getPending(),
                 reason.getLeased(),
-                QueueReason.valueOf(reason.getReason().name()));
+                reason.hasConsumers() ? reason.getConsumers() : atLeast,
+                why);
     }
 
     /** Closes the connections to the other brokers. */

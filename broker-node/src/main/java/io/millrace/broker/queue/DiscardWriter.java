@@ -43,6 +43,10 @@ final class DiscardWriter {
         write();
     }
 
+    boolean isDone() {
+        return open.isEmpty();
+    }
+
     boolean isBusy() {
         return open.size() >= MANY;
     }

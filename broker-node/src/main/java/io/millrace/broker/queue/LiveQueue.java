@@ -49,6 +49,7 @@ final class LiveQueue {
     private final ReadAheadBudget readAhead;
     private final Runnable onStall;
     private final Runnable onDeath;
+    private final Consumer<LiveQueue> onIdle;
 
     private final Map<UUID, Worker> workers = new LinkedHashMap<>();
     private final List<Worker> inTurn = new ArrayList<>();
@@ -64,6 +65,7 @@ final class LiveQueue {
      * @param readAhead shared by all queues
      * @param onStall called when messages of a partition could have been delivered for 5 s, and none was
      * @param onDeath called when messages may be dead or have expired, and are kept
+     * @param onIdle called when the queue has become {@link #isIdle idle} some time after its last worker
      */
     LiveQueue(
             Topic topic,
@@ -73,7 +75,8 @@ final class LiveQueue {
             Executor readers,
             ReadAheadBudget readAhead,
             Runnable onStall,
-            Runnable onDeath) {
+            Runnable onDeath,
+            Consumer<LiveQueue> onIdle) {
         this.topic = topic.id();
         this.entry = entry;
         this.partitions = partitions;
@@ -82,6 +85,7 @@ final class LiveQueue {
         this.readAhead = readAhead;
         this.onStall = onStall;
         this.onDeath = onDeath;
+        this.onIdle = onIdle;
     }
 
     UUID id() {
@@ -161,9 +165,16 @@ final class LiveQueue {
         return workers.values().stream().anyMatch(Worker::isConnected);
     }
 
+    int consumers() {
+        return (int) workers.values().stream().filter(Worker::isConsumer).count();
+    }
+
     /** Whether published messages need handling. Without workers too, messages may expire. */
     boolean isTended() {
-        return !isClosed && (hasWorkers() || settings().limits().areSet());
+        return !isClosed
+                && (hasWorkers()
+                        || settings().limits().areSet()
+                        || feeds.values().stream().anyMatch(PartitionFeed::awaitsExpiry));
     }
 
     /** Returns how many messages the workers have credit for. */
@@ -337,8 +348,8 @@ final class LiveQueue {
                     List.copyOf(feeds.values()).forEach(PartitionFeed::look);
                     feeds.forEach(this::watch);
                     look();
-                } else {
-                    closeIdle();
+                } else if (isIdle()) {
+                    onIdle.accept(this);
                 }
             });
         }
@@ -355,7 +366,9 @@ final class LiveQueue {
     }
 
     private void closeIdle() {
-        if (!isTended()) {
+        if (isTended()) {
+            look(); // the check closes the feeds later
+        } else {
             List.copyOf(feeds.entrySet()).forEach(one -> {
                 if (one.getValue().isIdle()) {
                     one.getValue().rest();

@@ -7,6 +7,7 @@ import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.source.ShardTime;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.source.Watchdog;
 import io.millrace.broker.queue.state.Backlog;
 import io.millrace.broker.queue.state.Job;
@@ -14,6 +15,8 @@ import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
+import io.millrace.error.FaultException;
+import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Range;
@@ -55,6 +58,7 @@ public final class PartitionFeed {
     private final LiveQueue queue;
     private final Place place;
     private final long term;
+    private final boolean isStrict;
     private final CoordinatorThread thread;
     private final FeedLog log;
     private final ShardTime shardTime;
@@ -88,6 +92,7 @@ public final class PartitionFeed {
         this.queue = queue;
         this.place = place;
         this.term = term;
+        this.isStrict = StrictQueues.areOn(place.topic());
         this.thread = thread;
         RecordSource source = new RecordSource(place, queue.id());
         this.log = new FeedLog(place, queue.id(), thread, readers, this::restart);
@@ -169,6 +174,9 @@ public final class PartitionFeed {
     void look() {
         if (isLive && !log.isClosed()) {
             rows.look(this::ordered);
+            if (!scan.isAtEnd()) {
+                turn(); // the scan may have paused for discards
+            }
         }
     }
 
@@ -369,6 +377,7 @@ public final class PartitionFeed {
                 reason,
                 backlog.size() - backlog.out() + later.size(),
                 backlog.out(),
+                0,
                 dueIn,
                 reason == QueueReason.ALL_LEASED ? leases.explain(now) : "");
     }
@@ -379,6 +388,9 @@ public final class PartitionFeed {
         }
         if (backlog.ready(now) > 0) {
             return queue.wanted() == 0 ? QueueReason.WORKERS_BUSY : QueueReason.BEING_DELIVERED;
+        }
+        if (hasUnread() && backlog.size() < MOST_KNOWN) {
+            return QueueReason.BEING_DELIVERED;
         }
         if (backlog.out() > 0) {
             // A message that was chosen for a worker is on its way: no worker has it yet.
@@ -393,7 +405,29 @@ public final class PartitionFeed {
         return scan.isAtEnd() && !rewinding.isOn() ? QueueReason.ALL_DONE : QueueReason.BEING_DELIVERED;
     }
 
+    /** Asks the partition, since the scan is notified of new records later than their publisher. */
+    private boolean hasUnread() {
+        try {
+            PartitionStatus status = place.shard().partition(place.id());
+            return rewinding.isOn() || (status != null && scan.cursor() < status.logEnd());
+        } catch (FaultException e) {
+            return true; // the shard is unavailable, so the end of its log is unknown
+        }
+    }
+
     // ---- end
+
+    /**
+     * Whether a strict queue has to stay active without workers. That holds while a record within its look-ahead may
+     * still expire.
+     */
+    boolean awaitsExpiry() {
+        return isStrict
+                && (!isLive
+                        || backlog.nextExpiryNanos() != Leases.NEVER
+                        || !retiring.isDone()
+                        || (!scan.isAtEnd() && !isReadAhead(thread.nanos()) && backlog.size() < MOST_KNOWN));
+    }
 
     /** Whether the feed can end without loss: it holds no leases, and has read all records that may be leased. */
     boolean isIdle() {

@@ -109,12 +109,21 @@ public final class QueueDispatch {
      * @throws io.millrace.error.FaultException INVALID_QUEUE_NAME, UNKNOWN_QUEUE, QUEUE_NOT_READY
      */
     public Session join(Caller caller, String queue, UUID id, WorkerLine line) {
+        return join(caller, queue, id, false, line);
+    }
+
+    /**
+     * Adds a worker in the same way.
+     *
+     * @param isPolling the worker only asks for single messages, and does not count as a consumer
+     */
+    public Session join(Caller caller, String queue, UUID id, boolean isPolling, WorkerLine line) {
         caller.require(Operation.READ, Resource.queue(queue));
         Topic topic = topic(partitions, queue);
         QueueEntry entry = entry(topic, queue);
         WorkerSession session = new WorkerSession(line);
         thread.run(() -> {
-            session.begin(live.computeIfAbsent(entry.id(), any -> begin(topic, entry)), id);
+            session.begin(live.computeIfAbsent(entry.id(), any -> begin(topic, entry)), id, isPolling);
             Topic now = partitions.image().topic(topic.id());
             if (!topic.equals(now)) {
                 changed(entry.id(), now); // after the caller had found it
@@ -133,7 +142,8 @@ public final class QueueDispatch {
                 readers,
                 readAhead,
                 stalls::increment,
-                () -> listener.died(topic.id(), entry.name()));
+                () -> listener.died(topic.id(), entry.name()),
+                idle -> live.remove(idle.id(), idle));
     }
 
     /**
@@ -155,13 +165,14 @@ public final class QueueDispatch {
         CompletableFuture<List<QueueReason.Standing>> answer = new CompletableFuture<>();
         thread.run(() -> {
             LiveQueue known = live.get(entry.id());
+            int consumers = known == null ? 0 : known.consumers();
             List<QueueReason.Standing> all = new ArrayList<>();
             wanted.within(topic.partitions().size()).forEach(number -> {
                 QueueReason.Standing standing = known == null ? null : known.explain(number);
-                all.add(
-                        standing != null
-                                ? standing
-                                : QueueReason.Standing.of(number, unknown(topic, entry, known, number)));
+                if (standing == null) {
+                    standing = QueueReason.Standing.of(number, unknown(topic, entry, known, number));
+                }
+                all.add(standing.withConsumers(consumers));
             });
             answer.complete(all);
         });
@@ -292,9 +303,10 @@ public final class QueueDispatch {
             this.line = line;
         }
 
-        void begin(LiveQueue joined, UUID id) {
+        void begin(LiveQueue joined, UUID id, boolean isPolling) {
             queue = joined;
             worker = joined.join(id, line);
+            worker.polling(isPolling);
         }
 
         private interface Task {

@@ -6,6 +6,7 @@ import java.util.Map;
 /**
  * Topics whose work queues are strict. The highest priority always goes first, without a turn for the oldest message. The
  * maximum size holds for the exact size of the waiting values. What a worker has credit for does not count as waiting.
+ * After its last worker, a queue stays active until its next messages have expired, if they have a time to live.
  */
 public final class StrictQueues {
     /** A front-end creates the topic with this among its foreign settings. The name is stored, and never changes. */

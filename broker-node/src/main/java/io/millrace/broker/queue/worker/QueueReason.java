@@ -28,18 +28,29 @@ public enum QueueReason {
      *
      * @param waiting records in memory that wait; the log may contain more
      * @param leased records with workers, as far as is known
+     * @param consumers workers that wait for messages: see {@link Worker#isConsumer}
      * @param dueInMillis time until the next message is due, if the reason is NOT_DUE
      * @param detail sentences with the figures behind the reason; empty: none
      */
     public record Standing(
-            int partition, QueueReason reason, long waiting, long leased, long dueInMillis, String detail) {
+            int partition,
+            QueueReason reason,
+            long waiting,
+            long leased,
+            int consumers,
+            long dueInMillis,
+            String detail) {
         public static Standing of(int partition, QueueReason reason) {
-            return new Standing(partition, reason, 0, 0, 0, "");
+            return new Standing(partition, reason, 0, 0, 0, 0, "");
         }
 
         /** Returns the same figures with a reason that takes precedence. */
         public Standing but(QueueReason first) {
-            return new Standing(partition, first, waiting, leased, 0, "");
+            return new Standing(partition, first, waiting, leased, consumers, 0, "");
+        }
+
+        public Standing withConsumers(int count) {
+            return new Standing(partition, reason, waiting, leased, count, dueInMillis, detail);
         }
 
         /** Returns the text that is shown to operators. */

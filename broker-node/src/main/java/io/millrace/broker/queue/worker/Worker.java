@@ -20,6 +20,10 @@ public final class Worker {
     private int onTheWay;
     private boolean isDraining;
     private int period;
+    private boolean isPolling;
+
+    /** Whether the worker has taken back its credit, and has granted none since. */
+    private boolean isStopped;
 
     public Worker(UUID session, WorkerLine line) {
         this.session = session;
@@ -38,6 +42,7 @@ public final class Worker {
     public void connected(WorkerLine newLine) {
         line = newLine;
         isConnected = true;
+        isStopped = false;
         voidCredit();
         lastPing = 0;
     }
@@ -66,11 +71,22 @@ public final class Worker {
         return isConnected;
     }
 
+    /** Sets whether the worker only asks for single messages. */
+    public void polling(boolean polling) {
+        isPolling = polling;
+    }
+
+    /** Whether the worker waits for messages. One that polls, or only settles its last messages, does not. */
+    public boolean isConsumer() {
+        return isConnected && !isPolling && !isStopped;
+    }
+
     public long lostNanos() {
         return lostNanos;
     }
 
     public void credit(int moreMessages, long moreBytes) {
+        isStopped = false;
         messages = Math.min(MOST_MESSAGES, messages + moreMessages);
         bytes = Math.min(MOST_BYTES, bytes + moreBytes);
     }
@@ -79,6 +95,7 @@ public final class Worker {
     public void drain() {
         voidCredit();
         isDraining = true;
+        isStopped = true;
         arrived(0);
     }
 

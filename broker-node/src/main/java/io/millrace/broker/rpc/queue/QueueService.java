@@ -403,6 +403,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                 .setReason(io.millrace.v1.QueueReason.valueOf(one.reason().name()))
                 .setWaiting(one.waiting())
                 .setLeased(one.leased())
+                .setConsumers(one.consumers())
                 .setDueInMillis(one.dueInMillis())
                 .setMessage(one.message());
         Endpoint leader = new QueueLeaders(partitions).elsewhere(Partitions.shardOf(topic, one.partition()));

@@ -98,7 +98,7 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
         queue = known.queue().name();
         send(welcome(known));
         QueueDispatch.Session joined =
-                queues.dispatch().join(caller, known.queue().name(), id, this);
+                queues.dispatch().join(caller, known.queue().name(), id, hello.getPolling(), this);
         session = joined;
         if (isEnded()) {
             joined.left();
