@@ -68,7 +68,8 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                         core.logins(),
                         around.nanos());
         QueueWays ways = new QueueWays(core, others, around.calls(), around.nanos());
-        AmqpQueues queues = new AmqpQueues(core, self, ways, around.calls(), around.nanos(), limits.maxBatchBytes());
+        AmqpQueues queues = new AmqpQueues(
+                core, self, ways, around.health(), around.calls(), around.nanos(), limits.maxBatchBytes());
         Publisher publisher = new Publisher(core, ways, loops, around.calls(), InstantSource.system(), around.nanos());
         AmqpExchanges exchanges = new AmqpExchanges(core, queues, around.calls());
         QueueCare care = new QueueCare(core, queues, exchanges, ways, publisher, around.calls(), around.nanos());
@@ -89,6 +90,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         listen(config, core.clientLogins().isRequired(), server);
         repeat(around, publisher::tidy, TIDY_PAUSE);
         repeat(around, care::deleteUnused, LOOK_PAUSE);
+        repeat(around, publisher::reportExpiring, LOOK_PAUSE);
         around.metrics().gauge("millrace.amqp.connections", "Connections of AMQP clients", server::connections);
         return new FrontEnd() {
             @Override

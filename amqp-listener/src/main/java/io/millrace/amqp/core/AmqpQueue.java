@@ -2,6 +2,8 @@ package io.millrace.amqp.core;
 
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import java.util.Collection;
+import java.util.List;
 
 /** A queue as clients see it, and the topic with its messages. Immutable. */
 public final class AmqpQueue {
@@ -13,6 +15,13 @@ public final class AmqpQueue {
         this.topic = topic;
         this.entry = entry;
         this.declared = Declaration.ofStored(topic.foreignConfig());
+    }
+
+    /** Returns the queues of some topics. */
+    static List<AmqpQueue> of(Collection<Topic> topics) {
+        return topics.stream()
+                .flatMap(topic -> topic.queues().values().stream().map(entry -> new AmqpQueue(topic, entry)))
+                .toList();
     }
 
     public String name() {

@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.error.ErrorCode;
@@ -21,14 +22,14 @@ import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,14 +43,10 @@ import org.slf4j.LoggerFactory;
 public final class AmqpQueues {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The broker and the connection that an exclusive queue belongs to, in the topic's stored settings. */
-    private static final String OWNER = "amqp.owner";
-
     /** The broker that created the topic. */
     private static final String CREATOR = "amqp.creator";
 
     private static final int TOPIC_NAME_ROOM = 200;
-    private static final int LEAVE_MILLIS = 200;
 
     private static final Logger LOG = LoggerFactory.getLogger(AmqpQueues.class);
 
@@ -62,15 +59,21 @@ public final class AmqpQueues {
     private final Map<String, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
     private final String maxBatchBytes;
     private final QueueDeclares declares;
-
-    /** The connections that have exclusive queues. */
-    private final Set<UUID> owners = ConcurrentHashMap.newKeySet();
+    private final ExclusiveQueues exclusive;
+    private final AutoDeletes autoDeletes;
 
     /**
      * @param self this broker
      * @param calls runs calls that block
      */
-    public AmqpQueues(Core core, int self, QueueWays ways, Executor calls, LongSupplier nanos, int maxBatchBytes) {
+    public AmqpQueues(
+            Core core,
+            int self,
+            QueueWays ways,
+            ClusterHealth health,
+            Executor calls,
+            LongSupplier nanos,
+            int maxBatchBytes) {
         this.core = core;
         this.self = self;
         this.ways = ways;
@@ -81,6 +84,8 @@ public final class AmqpQueues {
                 core.topics(),
                 new SharedChanges(core.metadata(), calls),
                 core.queues().admin().random());
+        this.exclusive = new ExclusiveQueues(self, core.partitions(), health, this, ways, nanos);
+        this.autoDeletes = new AutoDeletes(core.metadata(), this, ways, consumers, nanos);
     }
 
     /** The figures of a queue: messages that wait, and consumers. */
@@ -113,8 +118,7 @@ public final class AmqpQueues {
         if (queue == null) {
             throw Replies.noQueue(name);
         }
-        if (queue.declared().exclusive()
-                && !owner(connection).equals(queue.topic().foreignConfig().get(OWNER))) {
+        if (queue.declared().exclusive() && !exclusive.isOwner(connection, queue)) {
             throw Declaration.locked(name);
         }
         return queue;
@@ -124,12 +128,22 @@ public final class AmqpQueues {
     public CompletableFuture<Figures> declare(Wanted wanted, UUID connection) {
         Declaration declaration =
                 Declaration.of(wanted.durable(), wanted.exclusive(), wanted.autoDelete(), wanted.arguments());
-        return inTurn(
-                wanted.queue(),
-                () -> find(wanted.queue()) == null
-                        ? create(wanted.queue(), declaration, connection)
-                                .thenApply(done -> new Figures(wanted.queue(), 0, 0))
-                        : run(() -> again(wanted.queue(), declaration, connection)));
+        return inTurn(wanted.queue(), () -> declare(wanted.queue(), declaration, connection));
+    }
+
+    private CompletableFuture<Figures> declare(String name, Declaration declaration, UUID connection) {
+        Supplier<CompletableFuture<Figures>> fresh =
+                () -> create(name, declaration, connection).thenApply(done -> new Figures(name, 0, 0));
+        AmqpQueue known = find(name);
+        if (known == null) {
+            return fresh.get();
+        }
+        CompletableFuture<Figures> again = run(() -> exclusive.isAbandoned(known))
+                .thenCompose(isAbandoned -> isAbandoned ? delete(known) : CompletableFuture.completedFuture(false))
+                .thenCompose(any -> run(() -> again(name, declaration, connection)));
+        // The queue is gone if it was abandoned, or if another broker has deleted it meanwhile.
+        return again.handle((figures, failure) -> find(name) == null)
+                .thenCompose(isGone -> isGone ? fresh.get() : again);
     }
 
     private Figures again(String name, Declaration declaration, UUID connection) {
@@ -138,7 +152,11 @@ public final class AmqpQueues {
         if (declaration.expiresMillis() > 0) {
             ways.use(known);
         }
-        return figures(known);
+        Figures figures = figures(known);
+        if (figures.consumers() == 0) {
+            autoDeletes.renew(known);
+        }
+        return figures;
     }
 
     private CompletableFuture<Boolean> create(String name, Declaration declaration, UUID connection) {
@@ -157,8 +175,7 @@ public final class AmqpQueues {
         Map<String, String> stored = new HashMap<>(declaration.stored());
         stored.put(CREATOR, Integer.toString(self));
         if (declaration.exclusive()) {
-            stored.put(OWNER, owner(connection));
-            owners.add(connection);
+            stored.putAll(exclusive.claim(connection));
         }
         Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(), "", stored);
         QueueEntry.Settings settings = declaration.settings();
@@ -201,8 +218,9 @@ public final class AmqpQueues {
                 "retain.unconsumed.millis", "3153600000000");
     }
 
+    /** Returns the figures of a queue, after the changes of it that have begun. */
     public CompletableFuture<Figures> figures(String name, UUID connection) {
-        return run(() -> figures(get(name, connection)));
+        return after(turns.get(name)).thenCompose(any -> run(() -> figures(get(name, connection))));
     }
 
     private Figures figures(AmqpQueue queue) {
@@ -210,7 +228,8 @@ public final class AmqpQueues {
         return new Figures(
                 queue.name(),
                 Math.max(0, status.pending() - status.leased()),
-                consumers.of(queue.entry().id()));
+                // The leader may not know this broker's newest consumers yet.
+                Math.max(status.consumers(), consumers.of(queue.entry().id())));
     }
 
     /** Drops the messages that wait, and returns their number. */
@@ -262,15 +281,9 @@ public final class AmqpQueues {
         return true;
     }
 
-    private String owner(UUID connection) {
-        return self + "/" + connection;
-    }
-
     /** Deletes the exclusive queues of a connection that has ended. */
     public void ended(UUID connection) {
-        if (owners.remove(connection)) {
-            deleteExclusive(owner(connection));
-        }
+        exclusive.ended(connection);
     }
 
     /**
@@ -278,7 +291,7 @@ public final class AmqpQueues {
      * interrupted. To be called before clients connect.
      */
     public void deleteAbandoned() {
-        deleteExclusive(self + "/");
+        exclusive.look();
         core.partitions().image().topics().all().stream()
                 .filter(topic -> topic.queues().isEmpty()
                         && !topic.isLeftToLeader()
@@ -291,27 +304,56 @@ public final class AmqpQueues {
                 });
     }
 
-    private void deleteExclusive(String ownerPrefix) {
-        core.partitions().image().topics().withQueues().stream()
-                .filter(topic -> topic.foreignConfig().getOrDefault(OWNER, "").startsWith(ownerPrefix))
-                .flatMap(topic -> topic.queues().values().stream().map(entry -> new AmqpQueue(topic, entry)))
-                .forEach(queue -> deleteLater(queue, () -> true));
+    /** Deletes the exclusive and auto-delete queues whose clients are lost. Called by one thread at a time. */
+    void deleteOrphans() {
+        exclusive.look();
+        autoDeletes.look();
     }
 
-    private boolean isSame(AmqpQueue queue) {
-        AmqpQueue known = find(queue.name());
-        return known != null && known.entry().id().equals(queue.entry().id());
+    /** Whether a change of a queue is in progress. Periodic checks skip it, so that their changes do not pile up. */
+    boolean isChanging(AmqpQueue queue) {
+        return turns.containsKey(queue.name());
     }
 
-    /** Deletes a queue if it is still the same one, and a condition holds. */
-    void deleteLater(AmqpQueue queue, BooleanSupplier isStillWanted) {
-        var unused = inTurn(
-                        queue.name(),
-                        () -> run(() -> isSame(queue) && isStillWanted.getAsBoolean())
-                                .thenCompose(isWanted ->
-                                        isWanted ? delete(queue) : CompletableFuture.completedFuture(false)))
+    /**
+     * Deletes a queue if it is still the same one, and a condition holds.
+     *
+     * @param isStillWanted gets the queue's current metadata, and may block
+     */
+    void deleteLater(AmqpQueue queue, Predicate<AmqpQueue> isStillWanted) {
+        later(
+                queue,
+                "deleted",
+                now -> run(() -> isStillWanted.test(now))
+                        .thenCompose(isWanted -> isWanted ? delete(now) : CompletableFuture.completedFuture(false)));
+    }
+
+    /**
+     * Changes a queue if it is still the same one.
+     *
+     * @param change gets the queue's current metadata, and may block
+     */
+    void changeLater(AmqpQueue queue, Consumer<AmqpQueue> change) {
+        later(
+                queue,
+                "updated",
+                now -> run(() -> {
+                    change.accept(now);
+                    return true;
+                }));
+    }
+
+    private void later(AmqpQueue queue, String what, Function<AmqpQueue, CompletableFuture<Boolean>> change) {
+        var unused = inTurn(queue.name(), () -> {
+                    AmqpQueue now = find(queue.name());
+                    return now != null && now.entry().id().equals(queue.entry().id())
+                            ? change.apply(now)
+                            : CompletableFuture.completedFuture(false);
+                })
                 .exceptionally(failure -> {
-                    LOG.warn("Queue {} is left over, and was not deleted: {}", queue.name(), failure.getMessage());
+                    if (ways.exists(queue)) {
+                        LOG.warn("Queue {} was not {}: {}", queue.name(), what, failure.getMessage());
+                    }
                     return false;
                 });
     }
@@ -319,12 +361,15 @@ public final class AmqpQueues {
     /**
      * Starts a consumer of a queue.
      *
-     * @throws AmqpException if the queue has an exclusive consumer, or {@code exclusive} is set and it has any
+     * @throws AmqpException if the queue has an exclusive consumer at this broker, or {@code isExclusive} is set and it has any
      */
-    public QueueWorker join(AmqpQueue queue, boolean exclusive, EventLoop loop, QueueWorker.Client client) {
-        consumers.add(queue, exclusive);
+    public QueueWorker join(AmqpQueue queue, boolean isExclusive, EventLoop loop, QueueWorker.Client client) {
+        consumers.add(queue, isExclusive);
         try {
-            return session(queue, loop, client, () -> autoDelete(queue));
+            // A channel that closes tells the leader only after left(): so check again at the end of the session.
+            QueueWorker worker = session(queue, false, loop, client, () -> autoDeletes.left(queue));
+            autoDeletes.joined(queue);
+            return worker;
         } catch (AmqpException e) {
             consumers.remove(queue);
             throw e;
@@ -333,12 +378,13 @@ public final class AmqpQueues {
 
     /** Starts a session that does not count as a consumer. */
     public QueueWorker read(AmqpQueue queue, EventLoop loop, QueueWorker.Client client) {
-        return session(queue, loop, client, () -> {});
+        return session(queue, true, loop, client, () -> {});
     }
 
-    private QueueWorker session(AmqpQueue queue, EventLoop loop, QueueWorker.Client client, Runnable onLeft) {
+    private QueueWorker session(
+            AmqpQueue queue, boolean isPolling, EventLoop loop, QueueWorker.Client client, Runnable onLeft) {
         try {
-            return new QueueWorker(queue, ways.workers(queue), loop, client, onLeft);
+            return new QueueWorker(queue, ways.workers(queue, isPolling), loop, client, onLeft);
         } catch (FaultException e) {
             throw Replies.of(e, queue.name());
         }
@@ -347,18 +393,7 @@ public final class AmqpQueues {
     /** Notes the end of a consumer. Its session lasts until the client has settled its messages. */
     public void left(AmqpQueue queue) {
         consumers.remove(queue);
-    }
-
-    /** Deletes an auto-delete queue after the session of its last consumer. */
-    private void autoDelete(AmqpQueue queue) {
-        if (queue.declared().autoDelete()) {
-            // A moment later, as the leader then knows that the consumer has left. Others may be at other brokers.
-            CompletableFuture.delayedExecutor(LEAVE_MILLIS, TimeUnit.MILLISECONDS, calls)
-                    .execute(() -> deleteLater(
-                            queue,
-                            () -> consumers.of(queue.entry().id()) == 0
-                                    && ways.status(queue).reason() == QueueReason.NO_WORKERS));
-        }
+        autoDeletes.left(queue);
     }
 
     /** Returns why a queue delivers nothing at the moment. */
@@ -374,21 +409,21 @@ public final class AmqpQueues {
         return CompletableFuture.completedFuture(true).thenApplyAsync(any -> work.get(), calls);
     }
 
+    private static CompletableFuture<Boolean> after(@Nullable CompletableFuture<?> turn) {
+        return turn == null ? CompletableFuture.completedFuture(true) : turn.handle((any, failure) -> true);
+    }
+
     /** @param work does not block */
     private <T> CompletableFuture<T> inTurn(String name, Supplier<CompletableFuture<T>> work) {
         CompletableFuture<T> mine = new CompletableFuture<>();
-        CompletableFuture<?> before = turns.put(name, mine);
-        var unused = (before == null ? CompletableFuture.completedFuture(null) : before)
-                .handle((any, failure) -> true)
-                .thenCompose(any -> work.get())
-                .whenComplete((result, failure) -> {
-                    turns.remove(name, mine);
-                    if (failure == null) {
-                        mine.complete(result);
-                    } else {
-                        mine.completeExceptionally(failure);
-                    }
-                });
+        var unused = after(turns.put(name, mine)).thenCompose(any -> work.get()).whenComplete((result, failure) -> {
+            turns.remove(name, mine);
+            if (failure == null) {
+                mine.complete(result);
+            } else {
+                mine.completeExceptionally(failure);
+            }
+        });
         return mine;
     }
 }

@@ -2,6 +2,7 @@ package io.millrace.amqp.core;
 
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Consumers {
     private final Map<UUID, Count> counts = new ConcurrentHashMap<>();
 
-    private record Count(int consumers, boolean exclusive) {}
+    private record Count(AmqpQueue queue, int consumers, boolean exclusive) {}
 
     /** @throws AmqpException if the new consumer, or one that is there, is exclusive */
     void add(AmqpQueue queue, boolean exclusive) {
@@ -19,14 +20,19 @@ final class Consumers {
                 throw new AmqpException(
                         ReplyCode.ACCESS_REFUSED, "queue '" + queue.name() + "' in vhost '/' in exclusive use");
             }
-            return new Count(count == null ? 1 : count.consumers() + 1, exclusive);
+            return new Count(queue, count == null ? 1 : count.consumers() + 1, exclusive);
         });
     }
 
     void remove(AmqpQueue queue) {
         counts.computeIfPresent(
                 queue.entry().id(),
-                (id, count) -> count.consumers() == 1 ? null : new Count(count.consumers() - 1, false));
+                (id, count) -> count.consumers() == 1 ? null : new Count(queue, count.consumers() - 1, false));
+    }
+
+    /** Returns the queues that have consumers. */
+    List<AmqpQueue> queues() {
+        return counts.values().stream().map(Count::queue).toList();
     }
 
     int of(UUID queue) {

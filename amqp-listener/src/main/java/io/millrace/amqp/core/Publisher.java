@@ -11,6 +11,7 @@ import io.netty.channel.EventLoopGroup;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,9 @@ public final class Publisher {
     private final Map<UUID, BatchSender> senders = new ConcurrentHashMap<>();
     private final Map<UUID, LengthGuard> guards = new ConcurrentHashMap<>();
 
+    /** The queues that have stored messages with an expiration since the last {@link #reportExpiring}, by topic. */
+    private final Map<UUID, AmqpQueue> expiring = new ConcurrentHashMap<>();
+
     /** @param calls runs calls that block */
     public Publisher(
             Core core, QueueWays ways, EventLoopGroup loops, Executor calls, InstantSource clock, LongSupplier nanos) {
@@ -65,6 +69,10 @@ public final class Publisher {
             publish(queue, message, read, fault -> {
                 if (fault != null && ways.exists(queue)) { // a deleted queue has dropped its messages
                     first.compareAndSet(null, fault);
+                }
+                if (read.expiration() != null
+                        && !queue.entry().settings().limits().areSet()) {
+                    expiring.put(queue.topic().id(), queue);
                 }
                 if (open.decrementAndGet() == 0) {
                     stored.accept(first.get());
@@ -134,6 +142,20 @@ public final class Publisher {
     /** Whether publishers have to wait, because a disk is full. */
     public boolean isBlocked() {
         return full.areAny();
+    }
+
+    /**
+     * Has the leaders look for messages with an expiration. A queue without limits and consumers is idle otherwise. To be
+     * called several times a second.
+     */
+    public void reportExpiring() {
+        for (UUID topic : List.copyOf(expiring.keySet())) {
+            AmqpQueue queue = expiring.remove(topic);
+            // A publish must not delay x-expires. Such a queue ends, or its use has the same effect.
+            if (queue != null && queue.declared().expiresMillis() < 0) {
+                ways.use(queue);
+            }
+        }
     }
 
     /** Forgets the queues that no longer exist. To be called now and then. */

@@ -11,6 +11,7 @@ import java.util.function.LongSupplier;
 public final class QueueCare implements QueueListener {
     private final DeadLetterMoves deadLetters;
     private final UnusedQueues unused;
+    private final AmqpQueues queues;
     private final AtomicBoolean isLooking = new AtomicBoolean();
 
     /** @param calls runs calls that block */
@@ -23,6 +24,7 @@ public final class QueueCare implements QueueListener {
             Executor calls,
             LongSupplier nanos) {
         this.deadLetters = new DeadLetterMoves(core.queues().admin(), queues, exchanges, ways, publisher, calls, nanos);
+        this.queues = queues;
         this.unused = new UnusedQueues(core.partitions(), queues, ways, nanos);
     }
 
@@ -36,11 +38,12 @@ public final class QueueCare implements QueueListener {
         unused.used(queue);
     }
 
-    /** Deletes the queues whose {@code x-expires} has passed. To be called several times a second. */
+    /** Deletes the queues whose {@code x-expires} has passed, or whose clients are lost. To be called several times a second. */
     public void deleteUnused() {
         if (isLooking.compareAndSet(false, true)) {
             try {
                 unused.look();
+                queues.deleteOrphans();
             } finally {
                 isLooking.set(false);
             }

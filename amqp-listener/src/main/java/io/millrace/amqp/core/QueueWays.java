@@ -7,6 +7,7 @@ import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Numbers;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueHistory;
@@ -25,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +50,11 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
         return leader(queue.topic()) == RemoteQueues.HERE;
     }
 
+    /** Whether this broker leads a queue and knows that. */
+    boolean isSurelyLedHere(AmqpQueue queue) {
+        return core.partitions().routes().elsewhere(Partitions.shardOf(queue.topic(), 0), "") == null;
+    }
+
     /** Appends a batch. The future fails with a {@link io.millrace.error.FaultException}. */
     CompletableFuture<?> append(Topic topic, ByteBuffer batch, long deadlineNanos) {
         int leader = leader(topic);
@@ -66,8 +71,12 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
                 : others.append(leader, topic, batch, deadlineNanos);
     }
 
-    /** Returns the way of a queue's workers. */
-    LedSession.Way workers(AmqpQueue queue) {
+    /**
+     * Returns the way of a queue's workers.
+     *
+     * @param isPolling they do not count as consumers
+     */
+    LedSession.Way workers(AmqpQueue queue, boolean isPolling) {
         return new LedSession.Way() {
             @Override
             public int leader() {
@@ -81,17 +90,21 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
 
             @Override
             public QueueDispatch.Session join(int leader, UUID worker, WorkerLine line) {
+                if (!exists()) { // another queue may have its name by now
+                    throw Fault.of(ErrorCode.UNKNOWN_QUEUE, queue.entry().resource(), "The queue was deleted.")
+                            .asException();
+                }
                 return others == null || leader == RemoteQueues.HERE
-                        ? core.queues().dispatch().join(Caller.anonymous(""), queue.name(), worker, line)
-                        : others.join(leader, queue.name(), worker, line);
+                        ? core.queues().dispatch().join(Caller.anonymous(""), queue.name(), worker, isPolling, line)
+                        : others.join(leader, queue.name(), worker, isPolling, line);
             }
         };
     }
 
-    /** Lets the leader know that a client uses the queue. */
+    /** Lets the leader know that a client uses the queue. The leader then also looks for messages that expire. */
     void use(AmqpQueue queue) {
         try {
-            workers(queue)
+            workers(queue, true)
                     .join(leader(queue.topic()), UUID.randomUUID(), new Visitor())
                     .left();
         } catch (FaultException e) {
@@ -117,19 +130,31 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
         public void end(Fault why) {}
     }
 
-    /** Returns the state of a queue. Blocks. */
+    /** Returns the state of a queue at its leader. Blocks. */
     RemoteQueues.Status status(AmqpQueue queue) {
-        int leader = leader(queue.topic());
-        if (others != null && leader != RemoteQueues.HERE) {
-            return atLeader(queue, () -> others.status(leader(queue.topic()), queue.name(), deadline()));
-        }
+        return atLeader(queue, (leader, deadline) -> {
+            RemoteQueues.Status status = others == null || leader == RemoteQueues.HERE
+                    ? statusHere(queue)
+                    : others.status(leader, queue.name(), deadline);
+            if (status.reason() == QueueReason.LED_ELSEWHERE) {
+                throw Fault.of(
+                                ErrorCode.SHARD_UNAVAILABLE,
+                                queue.entry().resource(),
+                                "The queue has no leader at the moment. Try again.")
+                        .asException();
+            }
+            return status;
+        });
+    }
+
+    private RemoteQueues.Status statusHere(AmqpQueue queue) {
         QueueAdmin admin = core.queues().admin();
         QueueAdmin.Named named = new QueueAdmin.Named(queue.topic(), queue.entry());
         long pending = admin.standings(named).stream()
                 .mapToLong(standing -> admin.pending(named, standing))
                 .sum();
         QueueReason.Standing standing = explained(queue).join();
-        return new RemoteQueues.Status(pending, standing.leased(), standing.reason());
+        return new RemoteQueues.Status(pending, standing.leased(), standing.consumers(), standing.reason());
     }
 
     private CompletableFuture<QueueReason.Standing> explained(AmqpQueue queue) {
@@ -145,8 +170,13 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
             return CompletableFuture.completedFuture(queue)
                     .thenApplyAsync(any -> status(queue).reason(), calls);
         }
+        return standingHere(queue).thenApply(QueueReason.Standing::reason);
+    }
+
+    /** Returns what this broker knows of a queue's delivery. The future fails if the queue is being deleted. */
+    CompletableFuture<QueueReason.Standing> standingHere(AmqpQueue queue) {
         try {
-            return explained(queue).thenApply(QueueReason.Standing::reason);
+            return explained(queue);
         } catch (FaultException e) {
             return CompletableFuture.failedFuture(Replies.noQueue(queue.name()));
         }
@@ -154,11 +184,12 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
 
     /** Drops the messages that wait, and returns their number. Blocks. */
     long purge(AmqpQueue queue) {
-        int leader = leader(queue.topic());
-        return others == null || leader == RemoteQueues.HERE
-                ? new QueueHistory(core.queues().admin())
-                        .purge(Caller.anonymous(""), queue.name(), -1, new StartPoint.AtEnd(), false, deadline())
-                : atLeader(queue, () -> others.purge(leader(queue.topic()), queue.name(), deadline()));
+        return atLeader(
+                queue,
+                (leader, deadline) -> others == null || leader == RemoteQueues.HERE
+                        ? new QueueHistory(core.queues().admin())
+                                .purge(Caller.anonymous(""), queue.name(), -1, new StartPoint.AtEnd(), false, deadline)
+                        : others.purge(leader, queue.name(), deadline));
     }
 
     boolean exists(AmqpQueue queue) {
@@ -167,12 +198,17 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
         return entry != null && entry.state() == QueueEntry.State.LIVE;
     }
 
+    private interface LeaderCall<T> {
+        /** @param leader another broker, or {@link RemoteQueues#HERE} */
+        T at(int leader, long deadlineNanos);
+    }
+
     /** Repeats a call while the leader does not know the queue yet, or is being replaced. Blocks. */
-    private <T> T atLeader(AmqpQueue queue, Supplier<T> call) {
+    private <T> T atLeader(AmqpQueue queue, LeaderCall<T> call) {
         long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
         while (true) {
             try {
-                return call.get();
+                return call.at(leader(queue.topic()), deadline);
             } catch (FaultException e) {
                 boolean isPassing = e.fault().code().retry() != ErrorCode.Retry.NEVER
                         || e.fault().code() == ErrorCode.UNKNOWN_QUEUE;
@@ -182,9 +218,5 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
                 LockSupport.parkNanos(PAUSE.toNanos());
             }
         }
-    }
-
-    private long deadline() {
-        return nanos.getAsLong() + TIMEOUT.toNanos();
     }
 }

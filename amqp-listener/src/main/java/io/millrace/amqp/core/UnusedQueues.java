@@ -43,8 +43,7 @@ final class UnusedQueues {
 
     /** Deletes the queues that are due. */
     void look() {
-        List<AmqpQueue> ledHere = expiring.in(partitions.image().topics()).stream()
-                .flatMap(topic -> topic.queues().values().stream().map(entry -> new AmqpQueue(topic, entry)))
+        List<AmqpQueue> ledHere = AmqpQueue.of(expiring.in(partitions.image().topics())).stream()
                 .filter(ways::isLedHere)
                 .toList();
         used.keySet()
@@ -59,8 +58,9 @@ final class UnusedQueues {
             if (reason != QueueReason.NO_WORKERS) {
                 used(id);
             } else if (nanos.getAsLong() - since
-                    > TimeUnit.MILLISECONDS.toNanos(queue.declared().expiresMillis())) {
-                queues.deleteLater(queue, () -> used.getOrDefault(id, since) == since);
+                            > TimeUnit.MILLISECONDS.toNanos(queue.declared().expiresMillis())
+                    && !queues.isChanging(queue)) {
+                queues.deleteLater(queue, now -> used.getOrDefault(id, since) == since);
             }
         });
     }

@@ -1,0 +1,134 @@
+package io.millrace.amqp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import io.millrace.testing.FreePorts;
+import io.millrace.testing.FullStage;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Clients of one queue at different brokers. Each case runs from each broker, so also from the queue's leader. */
+@FullStage
+@Timeout(90)
+final class ClusterConsumersTest {
+    private static final int BROKERS = 3;
+    private static final List<AmqpBroker> brokers = new ArrayList<>();
+    private static final List<Connection> connections = new ArrayList<>();
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws Exception {
+        List<Integer> ports = FreePorts.take(3 * BROKERS);
+        String seeds =
+                ports.stream().limit(BROKERS).map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+        List<Callable<AmqpBroker>> starts = new ArrayList<>();
+        for (int i = 0; i < BROKERS; i++) {
+            int index = i;
+            starts.add(() -> AmqpBroker.start(
+                    directory.resolve("broker-" + index),
+                    "cluster.broker-id=" + (index + 1),
+                    "cluster.seeds=" + seeds,
+                    "cluster.port=" + ports.get(index),
+                    "cluster.raft-port=" + ports.get(BROKERS + index),
+                    "cluster.payload-port=" + ports.get(2 * BROKERS + index),
+                    "storage.shards=1"));
+        }
+        ExecutorService threads = Executors.newFixedThreadPool(BROKERS);
+        try {
+            for (Future<AmqpBroker> started : threads.invokeAll(starts)) {
+                brokers.add(started.get());
+                connections.add(started.get().clients().newConnection());
+            }
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        connections.forEach(Connection::abort);
+        brokers.parallelStream().forEach(AmqpBroker::close);
+    }
+
+    private static Channel at(int broker) throws IOException {
+        return connections.get(broker % BROKERS).createChannel();
+    }
+
+    private static void declareEverywhere(String queue, boolean autoDelete) throws IOException {
+        for (int i = 0; i < BROKERS; i++) {
+            at(i).queueDeclare(queue, true, false, autoDelete, null);
+        }
+    }
+
+    private static String consume(Channel channel, String queue) throws IOException {
+        return channel.basicConsume(queue, false, (tag, got) -> {}, tag -> {});
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void consumersCountAtAllBrokersAndGetsDoNot(int broker) throws Exception {
+        String queue = "used-" + broker;
+        declareEverywhere(queue, false);
+        Channel other = at(broker + 1);
+        assertThat(at(broker + 2).basicGet(queue, true)).isNull();
+        Channel consumer = at(broker);
+        String tag = consume(consumer, queue);
+        other.basicPublish("", queue, null, new byte[1]); // it stays unacked, so the session outlasts the cancel
+        await().until(() -> other.queueDeclarePassive(queue).getMessageCount() == 0);
+
+        assertThat(other.queueDeclarePassive(queue).getConsumerCount()).isOne();
+        assertThatThrownBy(() -> at(broker + 1).queueDelete(queue, true, false)).hasStackTraceContaining("in use");
+
+        consumer.basicCancel(tag);
+        assertThat(other.queueDeclarePassive(queue).getConsumerCount()).isZero();
+        other.queueDelete(queue, true, false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void anAutoDeleteQueueEndsWithTheLastConsumerOfAllBrokers(int broker) throws Exception {
+        String queue = "shared-" + broker;
+        declareEverywhere(queue, true);
+        Channel first = at(broker);
+        Channel last = at(broker + 1);
+        String tag = consume(last, queue);
+        await().until(() -> first.queueDeclarePassive(queue).getConsumerCount() == 1);
+
+        first.basicCancel(consume(first, queue));
+        assertThat(first.queueDeclarePassive(queue).getConsumerCount()).isOne();
+
+        last.basicCancel(tag);
+        assertThatThrownBy(() -> last.queueDeclarePassive(queue)).hasStackTraceContaining("NOT_FOUND");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void messagesExpireWithoutConsumers(int broker) throws Exception {
+        String queue = "expiring-" + broker;
+        Channel channel = at(broker);
+        channel.queueDeclare(queue, true, false, false, null);
+        channel.basicPublish(
+                "", queue, new AMQP.BasicProperties.Builder().expiration("100").build(), new byte[1]);
+
+        await().atMost(Duration.ofSeconds(20))
+                .until(() -> channel.queueDeclarePassive(queue).getMessageCount() == 0);
+    }
+}
