@@ -1,9 +1,10 @@
 """Publishes tasks with confirms, and works on them; both connect again when they lose the broker.
 
-python3 confirmed.py PORT send COUNT
+python3 confirmed.py PORT send COUNT [STOP_FILE]
 python3 confirmed.py PORT work
 """
 
+import os
 import sys
 import time
 
@@ -26,11 +27,11 @@ def connect() -> BlockingChannel:
             time.sleep(0.2)
 
 
-def send(count: int) -> None:
-    """Repeats a task whose confirm did not come: it may then be done twice."""
+def send(count: int, stop_file: str = "") -> None:
+    """Repeats a task whose confirm did not come: it may then be done twice. Ends early once the file exists."""
     channel = None
     number = 0
-    while number < count:
+    while number < count and (channel is None or not os.path.exists(stop_file)):
         try:
             if channel is None:
                 channel = connect()
@@ -60,6 +61,6 @@ def work() -> None:
 
 
 if sys.argv[2] == "send":
-    send(int(sys.argv[3]))
+    send(int(sys.argv[3]), *sys.argv[4:])
 else:
     work()

@@ -37,6 +37,9 @@ final class AmqpIT {
     private final List<Process> programs = new ArrayList<>();
     private final List<Path> outputs = new ArrayList<>();
 
+    /** The first programs are the workers. */
+    private int workers = WORKERS;
+
     @AfterEach
     void stop() {
         programs.forEach(Process::destroyForcibly);
@@ -98,17 +101,9 @@ final class AmqpIT {
     /** The programs know one broker each, and none of these leads the queue. */
     @Test
     void anotherBrokerLeadsTheQueueAndIsKilled() throws Exception {
-        try (ForkedCluster cluster = ForkedCluster.start(directory, 3)) {
-            // Each broker has a loopback interface of its own, and so the usual port.
-            assumeTrue(cluster.network().hasFaults(), "needs network namespaces");
-            cluster.awaitHealthy();
+        try (ForkedCluster cluster = startCluster()) {
             run(cluster.network().wrapper(1), USUAL_PORT, "send", "1").waitFor();
-            String topic = cluster.admin().listTopics().stream()
-                    .map(TopicDescription::name)
-                    .filter(name -> name.startsWith("amqp-confirmed-"))
-                    .findAny()
-                    .orElseThrow();
-            int leader = cluster.leader(topic, 0);
+            int leader = leader(cluster, "confirmed");
             programs.clear();
             outputs.clear();
             for (int i = 1; i <= WORKERS; i++) {
@@ -123,18 +118,138 @@ final class AmqpIT {
         }
     }
 
+    /** Each broker has a worker. Programs at a killed broker connect again when it is back. */
+    @Test
+    void aWorkerAndEachBrokerAreKilledInTurn() throws Exception {
+        try (ForkedCluster cluster = startCluster()) {
+            workers = cluster.size() + 1;
+            for (int i = 0; i < workers; i++) {
+                run(cluster.network().wrapper(i % cluster.size() + 1), USUAL_PORT, "work");
+            }
+            Path stop = directory.resolve("stop");
+            Process sender = run(
+                    cluster.network().wrapper(1),
+                    USUAL_PORT,
+                    "send",
+                    Integer.toString(Integer.MAX_VALUE),
+                    stop.toString());
+            awaitEachWorker(0);
+            programs.get(0).destroyForcibly().waitFor();
+            for (int broker : cluster.ids()) {
+                awaitEachWorker(1);
+                cluster.kill(broker);
+                if (broker != 1) { // the sender has its broker
+                    awaitDone(done().size() + TASKS / 20);
+                }
+                cluster.restart(broker);
+                cluster.awaitHealthy();
+            }
+            awaitEachWorker(1);
+            Files.createFile(stop);
+            assertThat(sender.waitFor(120, TimeUnit.SECONDS)).isTrue();
+            List<String> sent = Files.readAllLines(outputs.get(workers));
+            int tasks = Integer.parseInt(sent.get(sent.size() - 1).replace("confirmed ", ""));
+            // The killed worker had a task. A killed broker's worker had one, and its last ack may have been on its
+            // way.
+            awaitAll(sender, tasks, 1 + 2 * cluster.size(), " with a worker and each of 3 brokers killed");
+        }
+    }
+
+    /** The killed broker leads a queue that clients of the others ask for, and has a client with temporary queues. */
+    @Test
+    void queuesOutliveTheirLeaderButNotTheirClients() throws Exception {
+        try (ForkedCluster cluster = startCluster()) {
+            awaitSuccess(life(cluster, 1, "declare", "counted"));
+            int killed = leader(cluster, "counted");
+            int other = killed % 3 + 1;
+            awaitLines(life(cluster, killed, "hold"), 1);
+            List<Process> counters = List.of(life(cluster, other, "count"), life(cluster, other % 3 + 1, "count"));
+            counters.forEach(counter -> awaitLines(counter, 20));
+            awaitSuccess(life(cluster, other, "locked", "claimed"));
+
+            cluster.kill(killed);
+
+            awaitSuccess(life(cluster, other, "claim", "claimed"));
+            for (Process counter : counters) {
+                awaitLines(counter, lines(counter).size() + 20);
+                counter.destroyForcibly();
+            }
+            awaitSuccess(life(cluster, other, "renew", "renewed"));
+            awaitSuccess(life(cluster, other, "gone", "exclusive"));
+            awaitSuccess(life(cluster, other, "gone", "auto-delete"));
+            awaitSuccess(life(cluster, other, "kept", "renewed"));
+        }
+    }
+
+    private ForkedCluster startCluster() {
+        ForkedCluster cluster = ForkedCluster.start(directory, 3);
+        try {
+            // Each broker has a loopback interface of its own, and so the usual port.
+            assumeTrue(cluster.network().hasFaults(), "needs network namespaces");
+            cluster.awaitHealthy();
+            return cluster;
+        } catch (RuntimeException e) {
+            cluster.close();
+            throw e;
+        }
+    }
+
+    private static int leader(ForkedCluster cluster, String queue) {
+        String topic = cluster.admin().listTopics().stream()
+                .map(TopicDescription::name)
+                .filter(name -> name.startsWith("amqp-" + queue + "-"))
+                .findAny()
+                .orElseThrow();
+        return cluster.leader(topic, 0);
+    }
+
+    private Process life(ForkedCluster cluster, int broker, String... arguments) throws IOException {
+        return run(PROGRAM.resolveSibling("life.py"), cluster.network().wrapper(broker), USUAL_PORT, arguments);
+    }
+
+    private List<String> lines(Process program) throws IOException {
+        return Files.readAllLines(outputs.get(programs.indexOf(program)));
+    }
+
+    private void awaitSuccess(Process program) throws Exception {
+        assertThat(program.waitFor(60, TimeUnit.SECONDS))
+                .as("%s", lines(program))
+                .isTrue();
+        assertThat(program.exitValue()).as("%s", lines(program)).isZero();
+    }
+
+    /** Waits for less time than the 30 s after which a broker gives up a call. */
+    private void awaitLines(Process program, int count) {
+        await().atMost(25, TimeUnit.SECONDS).untilAsserted(() -> {
+            assertThat(program.isAlive()).as("%s", lines(program)).isTrue();
+            assertThat(lines(program)).hasSizeGreaterThanOrEqualTo(count);
+        });
+    }
+
+    /** Waits until each worker, from this one on, has done further tasks. */
+    private void awaitEachWorker(int first) throws IOException {
+        for (Process worker : programs.subList(first, workers)) {
+            awaitLines(worker, lines(worker).size() + TASKS / 40);
+        }
+    }
+
     private void awaitAll(Process sender, int tasks) throws Exception {
+        awaitAll(sender, tasks, WORKERS + 1, "");
+    }
+
+    /** @param inHand the most tasks that the workers had at the kills */
+    private void awaitAll(Process sender, int tasks, int inHand, String kills) throws Exception {
         assertThat(sender.waitFor(120, TimeUnit.SECONDS)).isTrue();
         await().atMost(120, TimeUnit.SECONDS)
                 .untilAsserted(() -> assertThat(Set.copyOf(done()))
                         .containsAll(IntStream.range(0, tasks)
                                 .mapToObj(Integer::toString)
                                 .toList()));
-        int repeated = Files.readString(outputs.get(WORKERS)).split("repeated", -1).length - 1;
+        int repeated = Files.readString(outputs.get(workers)).split("repeated", -1).length - 1;
         int twice = done().size() - tasks;
-        System.out.println("amqp: " + tasks + " tasks confirmed and done, " + twice + " of them twice");
-        // In hand at a kill: a task of each worker, and one whose confirm was lost.
-        assertThat(twice).isLessThanOrEqualTo(WORKERS + 1 + repeated);
+        System.out.println("amqp: " + tasks + " tasks confirmed and done" + kills + ", " + twice + " of them twice");
+        // The sender repeats a task whose confirm was lost.
+        assertThat(twice).isLessThanOrEqualTo(inHand + repeated);
     }
 
     private static int freePort() throws IOException {
@@ -145,9 +260,13 @@ final class AmqpIT {
 
     /** @param wrapper the command that runs the program where its broker is */
     private Process run(List<String> wrapper, int port, String... arguments) throws IOException {
+        return run(PROGRAM, wrapper, port, arguments);
+    }
+
+    private Process run(Path script, List<String> wrapper, int port, String... arguments) throws IOException {
         Path output = directory.resolve("program-" + programs.size() + ".txt");
         List<String> command = new ArrayList<>(wrapper);
-        command.addAll(List.of(INTERPRETER, PROGRAM.toString(), Integer.toString(port)));
+        command.addAll(List.of(INTERPRETER, script.toString(), Integer.toString(port)));
         command.addAll(List.of(arguments));
         Process program = new ProcessBuilder(command)
                 .redirectErrorStream(true)
@@ -161,7 +280,7 @@ final class AmqpIT {
     /** Returns the tasks that the workers have done, each as often as they did it. */
     private List<String> done() throws IOException {
         List<String> done = new ArrayList<>();
-        for (Path output : outputs.subList(0, WORKERS)) {
+        for (Path output : outputs.subList(0, workers)) {
             done.addAll(Files.readAllLines(output));
         }
         return done;
