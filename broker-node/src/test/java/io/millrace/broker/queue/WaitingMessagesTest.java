@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.record.RecordHeader;
 import io.millrace.replication.local.LocalReplicatedLog.Hook;
@@ -50,6 +51,23 @@ class WaitingMessagesTest {
                 }
             };
             assertThat(rig.worker().credit(1).next().record().offset()).isZero();
+        }
+    }
+
+    @Test
+    void notAllIsLeasedWhileARecordIsUnread() throws Exception {
+        try (QueueRig rig = new QueueRig(directory, 1, PATIENT)) {
+            rig.append(0, null);
+            rig.worker().credit(1).next();
+            await().until(() -> rig.explain().get(0).reason() == QueueReason.ALL_LEASED);
+            CompletableFuture<Boolean> read = new CompletableFuture<>();
+            rig.afterRead = read::join;
+            try {
+                rig.append(0, null);
+                assertThat(rig.explain().get(0).reason()).isEqualTo(QueueReason.BEING_DELIVERED);
+            } finally {
+                read.complete(true);
+            }
         }
     }
 
