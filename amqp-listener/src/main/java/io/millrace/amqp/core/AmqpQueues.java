@@ -2,24 +2,18 @@ package io.millrace.amqp.core;
 
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
-import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.RemoteQueues;
-import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicName;
-import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.routing.Waiting;
-import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.ops.ClusterHealth;
-import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.netty.channel.EventLoop;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -41,24 +35,14 @@ import org.slf4j.LoggerFactory;
  * one name run one after the other.
  */
 public final class AmqpQueues {
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-    /** The broker that created the topic. */
-    private static final String CREATOR = "amqp.creator";
-
-    private static final int TOPIC_NAME_ROOM = 200;
-
     private static final Logger LOG = LoggerFactory.getLogger(AmqpQueues.class);
 
     private final Core core;
-    private final int self;
     private final QueueWays ways;
     private final Executor calls;
-    private final LongSupplier nanos;
     private final Consumers consumers = new Consumers();
     private final Map<String, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
-    private final String maxBatchBytes;
-    private final QueueDeclares declares;
+    private final QueueTopics topics;
     private final ExclusiveQueues exclusive;
     private final AutoDeletes autoDeletes;
 
@@ -75,15 +59,9 @@ public final class AmqpQueues {
             LongSupplier nanos,
             int maxBatchBytes) {
         this.core = core;
-        this.self = self;
         this.ways = ways;
         this.calls = calls;
-        this.nanos = nanos;
-        this.maxBatchBytes = Integer.toString(maxBatchBytes);
-        this.declares = new QueueDeclares(
-                core.topics(),
-                new SharedChanges(core.metadata(), calls),
-                core.queues().admin().random());
+        this.topics = new QueueTopics(core, self, calls, nanos, maxBatchBytes);
         this.exclusive = new ExclusiveQueues(self, core.partitions(), health, this, ways, nanos);
         this.autoDeletes = new AutoDeletes(core.metadata(), this, ways, consumers, nanos);
     }
@@ -139,7 +117,8 @@ public final class AmqpQueues {
             return fresh.get();
         }
         CompletableFuture<Figures> again = run(() -> exclusive.isAbandoned(known))
-                .thenCompose(isAbandoned -> isAbandoned ? delete(known) : CompletableFuture.completedFuture(false))
+                .thenCompose(
+                        isAbandoned -> isAbandoned ? topics.delete(known) : CompletableFuture.completedFuture(false))
                 .thenCompose(any -> run(() -> again(name, declaration, connection)));
         // The queue is gone if it was abandoned, or if another broker has deleted it meanwhile.
         return again.handle((figures, failure) -> find(name) == null)
@@ -168,21 +147,11 @@ public final class AmqpQueues {
         if (invalid != null) {
             throw Replies.of(invalid, name);
         }
-        // Another topic may have the queue's name, or a deleted queue's topic may still have it: add a random part.
-        String readable =
-                name.substring(0, Math.min(name.length(), TOPIC_NAME_ROOM)).replaceAll("[^a-zA-Z0-9._-]", "-");
-        String topic = "amqp-" + readable + "-" + UUID.randomUUID().toString().substring(0, 8);
         Map<String, String> stored = new HashMap<>(declaration.stored());
-        stored.put(CREATOR, Integer.toString(self));
         if (declaration.exclusive()) {
             stored.putAll(exclusive.claim(connection));
         }
-        Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(), "", stored);
-        QueueEntry.Settings settings = declaration.settings();
-        CompletableFuture<Boolean> created = declares.isPossible()
-                ? declares.declare(Caller.anonymous(""), wanted, name, settings).thenApply(done -> true)
-                : run(() -> createInSteps(wanted, name, settings));
-        return created.handle((done, failure) -> {
+        return topics.create(name, declaration.settings(), stored).handle((done, failure) -> {
             if (failure == null) {
                 return true;
             }
@@ -194,28 +163,6 @@ public final class AmqpQueues {
             get(name, connection).declared().check(name, declaration);
             return true;
         });
-    }
-
-    /** Creates a queue in a cluster whose upgrade is not finalised. */
-    private boolean createInSteps(Topics.Request topic, String name, QueueEntry.Settings settings) {
-        long deadline = deadline();
-        core.topics().create(Caller.anonymous(""), topic, false, deadline);
-        try {
-            core.queues().admin().create(Caller.anonymous(""), name, topic.name(), true, settings, deadline);
-            return true;
-        } catch (FaultException e) {
-            core.topics().delete(Caller.anonymous(""), topic.name(), deadline);
-            throw e;
-        }
-    }
-
-    /** Finished messages stay readable for a day, or as far back as 64 MiB reach; unfinished ones stay. */
-    private Map<String, String> topicConfig() {
-        return Map.of(
-                "max.batch.bytes", maxBatchBytes,
-                "retention.millis", "86400000",
-                "retention.bytes", "67108864",
-                "retain.unconsumed.millis", "3153600000000");
     }
 
     /** Returns the figures of a queue, after the changes of it that have begun. */
@@ -245,7 +192,7 @@ public final class AmqpQueues {
             }
             AmqpQueue queue = get(name, connection);
             return run(() -> deletable(queue, ifUnused, ifEmpty))
-                    .thenCompose(messages -> delete(queue).thenApply(done -> messages));
+                    .thenCompose(messages -> topics.delete(queue).thenApply(done -> messages));
         });
     }
 
@@ -262,25 +209,6 @@ public final class AmqpQueues {
         return figures.messages();
     }
 
-    private CompletableFuture<Boolean> delete(AmqpQueue queue) {
-        Topic topic = core.partitions().image().topic(queue.topic().id());
-        // A topic that was not made for this queue stays, and so does one that has got other queues.
-        boolean isOwn = topic != null && Declaration.isStored(topic.foreignConfig());
-        return topic != null && isOwn && declares.isAlone(topic)
-                ? declares.drop(Caller.anonymous(""), topic, queue.entry()).thenApply(done -> true)
-                : run(() -> deleteInSteps(queue, isOwn));
-    }
-
-    private boolean deleteInSteps(AmqpQueue queue, boolean isOwn) {
-        long deadline = deadline();
-        core.queues().admin().delete(Caller.anonymous(""), queue.name(), true, deadline);
-        Topic topic = core.partitions().image().topic(queue.topic().id());
-        if (isOwn && topic != null && topic.queues().isEmpty()) {
-            core.topics().delete(Caller.anonymous(""), topic.name(), deadline);
-        }
-        return true;
-    }
-
     /** Deletes the exclusive queues of a connection that has ended. */
     public void ended(UUID connection) {
         exclusive.ended(connection);
@@ -292,16 +220,7 @@ public final class AmqpQueues {
      */
     public void deleteAbandoned() {
         exclusive.look();
-        core.partitions().image().topics().all().stream()
-                .filter(topic -> topic.queues().isEmpty()
-                        && !topic.isLeftToLeader()
-                        && Integer.toString(self).equals(topic.foreignConfig().get(CREATOR)))
-                .forEach(topic -> {
-                    var unused = run(() -> {
-                        core.topics().delete(Caller.anonymous(""), topic.name(), deadline());
-                        return true;
-                    });
-                });
+        topics.deleteUnfinished();
     }
 
     /** Deletes the exclusive and auto-delete queues whose clients are lost. Called by one thread at a time. */
@@ -325,7 +244,8 @@ public final class AmqpQueues {
                 queue,
                 "deleted",
                 now -> run(() -> isStillWanted.test(now))
-                        .thenCompose(isWanted -> isWanted ? delete(now) : CompletableFuture.completedFuture(false)));
+                        .thenCompose(
+                                isWanted -> isWanted ? topics.delete(now) : CompletableFuture.completedFuture(false)));
     }
 
     /**
@@ -399,10 +319,6 @@ public final class AmqpQueues {
     /** Returns why a queue delivers nothing at the moment. */
     public CompletableFuture<QueueReason> reason(AmqpQueue queue) {
         return ways.reason(queue);
-    }
-
-    private long deadline() {
-        return nanos.getAsLong() + TIMEOUT.toNanos();
     }
 
     private <T> CompletableFuture<T> run(Supplier<T> work) {
