@@ -203,7 +203,7 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
         T at(int leader, long deadlineNanos);
     }
 
-    /** Repeats a call while the leader does not know the queue yet, or is being replaced. Blocks. */
+    /** Repeats a call while the leader has no queue or partition yet, or is being replaced. Blocks. */
     private <T> T atLeader(AmqpQueue queue, LeaderCall<T> call) {
         long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
         while (true) {
@@ -211,7 +211,8 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
                 return call.at(leader(queue.topic()), deadline);
             } catch (FaultException e) {
                 boolean isPassing = e.fault().code().retry() != ErrorCode.Retry.NEVER
-                        || e.fault().code() == ErrorCode.UNKNOWN_QUEUE;
+                        || e.fault().code() == ErrorCode.UNKNOWN_QUEUE
+                        || e.fault().code() == ErrorCode.UNKNOWN_PARTITION;
                 if (!isPassing || !exists(queue) || deadline - nanos.getAsLong() < 0) {
                     throw e;
                 }
