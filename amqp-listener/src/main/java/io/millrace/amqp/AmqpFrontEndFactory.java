@@ -18,6 +18,7 @@ import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.netty.channel.EventLoopGroup;
@@ -83,15 +84,19 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 around.tls(),
                 core.clientLogins(),
                 around.nanos(),
-                limits.maxBatchBytes() - PROPERTIES_BYTES,
-                limits.stallTime());
-        AmqpServer server = new AmqpServer(loops, services, limits.connections());
+                limits.maxBatchBytes() - PROPERTIES_BYTES);
+        AmqpServer server = new AmqpServer(
+                loops,
+                services,
+                new ConnectionLimit("AMQP", limits.connections(), limits.connectionsPerAddress(), around.nanos()));
         queues.deleteAbandoned();
         listen(config, core.clientLogins().isRequired(), server);
         repeat(around, publisher::tidy, TIDY_PAUSE);
         repeat(around, care::deleteUnused, LOOK_PAUSE);
         repeat(around, publisher::reportExpiring, LOOK_PAUSE);
         around.metrics().gauge("millrace.amqp.connections", "Connections of AMQP clients", server::connections);
+        around.metrics()
+                .counter("millrace.amqp.late.acks", "Acks of AMQP clients whose leases had ended", server::lateAcks);
         return new FrontEnd() {
             @Override
             public List<BrokerEntry.Listener> listeners() {

@@ -1,5 +1,6 @@
 package io.millrace.amqp.server;
 
+import io.millrace.broker.net.ConnectionLimit;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -33,7 +34,7 @@ public final class AmqpServer implements AutoCloseable {
     private final List<Channel> servers = new ArrayList<>();
     private final LongAdder lateAcks = new LongAdder();
 
-    public AmqpServer(EventLoopGroup loops, Services services, int maxConnections) {
+    public AmqpServer(EventLoopGroup loops, Services services, ConnectionLimit limit) {
         this.loops = loops;
         this.bootstrap = new ServerBootstrap()
                 .group(loops)
@@ -44,8 +45,7 @@ public final class AmqpServer implements AutoCloseable {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        if (connections.size() >= maxConnections) {
-                            var unused = channel.close();
+                        if (!limit.admit(channel)) {
                             return;
                         }
                         connections.add(channel);

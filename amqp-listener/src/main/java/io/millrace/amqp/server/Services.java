@@ -6,14 +6,12 @@ import io.millrace.amqp.core.Publisher;
 import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.tls.BrokerTls;
-import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
  * What all connections share.
  *
  * @param maxBodyBytes the maximum size of a message's body
- * @param stallTime the time after which a client that accepts no data is disconnected
  */
 public record Services(
         AmqpQueues queues,
@@ -24,5 +22,4 @@ public record Services(
         BrokerTls tls,
         ClientLogins logins,
         LongSupplier nanos,
-        int maxBodyBytes,
-        Duration stallTime) {}
+        int maxBodyBytes) {}

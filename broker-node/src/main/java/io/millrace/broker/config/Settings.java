@@ -166,8 +166,8 @@ public final class Settings {
             1,
             1_000_000,
             "10000",
-            "Maximum number of connections at the gRPC port, and also at the HTTP port. Further ones are closed"
-                    + " at once.");
+            "Maximum number of connections at each port for clients: gRPC, HTTP, Kafka and AMQP. Further ones are"
+                    + " closed at once.");
     public static final Setting<Integer> CONNECTIONS_PER_ADDRESS = Setting.number(
             "limits.connections-per-address",
             0,

@@ -1,7 +1,9 @@
 package io.millrace.broker.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.channel.socket.SocketChannel;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -44,8 +46,19 @@ public final class ConnectionLimit {
         this.warnedNanos = nanos.getAsLong() - WARN_NANOS;
     }
 
+    /** Counts an accepted connection until it ends. Closes it and returns false if it is one too many. */
+    public boolean admit(SocketChannel connection) {
+        InetSocketAddress client = connection.remoteAddress(); // null: it is closed already
+        if (client == null || !open(client.getAddress())) {
+            var unused = connection.close();
+            return false;
+        }
+        connection.closeFuture().addListener(closed -> close(client.getAddress()));
+        return true;
+    }
+
     /** Counts a connection, which the caller {@link #close}s; false: it is one too many. */
-    public boolean open(InetAddress address) {
+    boolean open(InetAddress address) {
         synchronized (lock) {
             int ofAddress = open.getOrDefault(address, 0);
             if (all >= most || (mostPerAddress > 0 && ofAddress >= mostPerAddress)) {
@@ -59,7 +72,7 @@ public final class ConnectionLimit {
         }
     }
 
-    public void close(InetAddress address) {
+    void close(InetAddress address) {
         synchronized (lock) {
             all--;
             open.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);

@@ -71,17 +71,15 @@ public final class KafkaServer implements AutoCloseable {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        InetSocketAddress client = channel.remoteAddress(); // null: it is closed already
-                        if (client == null || !settings.connections().open(client.getAddress())) {
-                            var unused = channel.close();
+                        if (!settings.connections().admit(channel)) {
                             return;
                         }
-                        channel.closeFuture()
-                                .addListener(closed -> settings.connections().close(client.getAddress()));
+
                         connections.add(channel);
                         settings.logins().accepted(channel);
                         settings.tls().accept(channel);
-                        ConnectionLogin login = new ConnectionLogin(settings.logins(), client.getAddress());
+                        ConnectionLogin login = new ConnectionLogin(
+                                settings.logins(), channel.remoteAddress().getAddress());
                         channel.pipeline()
                                 .addLast(
                                         new ChunkedWriteHandler(),
