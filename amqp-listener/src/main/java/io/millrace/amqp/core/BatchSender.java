@@ -16,8 +16,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +30,23 @@ import org.jspecify.annotations.Nullable;
  * Appends the messages of one queue, in their order. A batch has the messages that arrived together, or while
  * {@value #MOST_IN_FLIGHT} batches were in flight. Batches have a producer's number and sequence numbers, so one whose
  * outcome is unknown is sent again and stored once. After a failure no new batch is sent until all of those in flight
- * have an answer; then the failed ones are sent again, in their order. All state belongs to one event loop.
+ * have an answer; then the failed ones are sent again, in their order. Any thread adds messages; all
+ * other state belongs to one event loop.
+ *
+ * <p>A publisher with a bounded number of unconfirmed messages sends the next ones when it has its confirms. So after
+ * many confirms, a batch waits briefly for as many messages. Otherwise the first few would use up the batches in flight,
+ * and the others would wait for a further log entry.
  */
 final class BatchSender {
     /** A partition detects the repetition of this number of batches of a producer. */
     static final int MOST_IN_FLIGHT = 5;
 
     static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    /** The number of confirmed messages from which a batch waits for as many new ones. */
+    static final int BURST = 16;
+
+    static final int BURST_WAIT_MILLIS = 4;
 
     private static final int PAUSE_MILLIS = 50;
     private static final int FULL_PAUSE_MILLIS = 500;
@@ -45,7 +59,10 @@ final class BatchSender {
     private final EventLoop loop;
     private final InstantSource clock;
     private final LongSupplier nanos;
-    private final Deque<Waiter> waiting = new ArrayDeque<>();
+    /** The publishers' memory budget limits its length. */
+    private final Queue<Waiter> waiting = new LinkedBlockingQueue<>();
+
+    private final AtomicBoolean isPlanned = new AtomicBoolean();
 
     /**
      * The batches from the oldest one on that is not known to be stored. Later ones that are stored stay here, too: the
@@ -56,9 +73,14 @@ final class BatchSender {
     /** The next batch, which has its memory and is not sent yet. */
     private @Nullable Batch prepared;
 
+    /** The number of messages that were confirmed, and that no new ones have followed yet. */
+    private int expected;
+
+    /** Ends the wait for the expected messages; null: no batch waits. */
+    private @Nullable Future<?> burstTimeout;
+
     private boolean isPreparing;
     private int unanswered;
-    private boolean isPlanned;
     private boolean isRepairing;
     private long producer = NO_PRODUCER;
     private int sequence;
@@ -78,11 +100,8 @@ final class BatchSender {
         void isFull(boolean isFull);
     }
 
-    private record Waiter(byte[] body, List<RecordHeader> headers, Consumer<@Nullable Fault> stored) {
-        long bytes() {
-            return BatchBuilder.maxRecordBytes(-1, body.length, headers);
-        }
-    }
+    /** @param bytes its maximum size in a batch */
+    private record Waiter(byte[] body, List<RecordHeader> headers, long bytes, Consumer<@Nullable Fault> stored) {}
 
     private static final class Batch {
         private final BatchBuilder records;
@@ -122,18 +141,14 @@ final class BatchSender {
      * @param stored called once, on the event loop, when a majority of disks has the message, or with the fault
      */
     void add(byte[] body, List<RecordHeader> headers, Consumer<@Nullable Fault> stored) {
-        Waiter waiter = new Waiter(body, headers, stored);
-        loop.execute(() -> {
-            waiting.add(waiter);
-            if (!isPlanned) {
-                isPlanned = true;
-                loop.execute(
-                        () -> { // behind the messages that arrived with this one
-                            isPlanned = false;
-                            next();
-                        });
-            }
-        });
+        waiting.add(new Waiter(body, headers, BatchBuilder.maxRecordBytes(-1, body.length, headers), stored));
+        if (isPlanned.compareAndSet(false, true)) {
+            loop.execute(
+                    () -> { // after the messages that arrived with this one
+                        isPlanned.set(false);
+                        next();
+                    });
+        }
     }
 
     private void next() {
@@ -158,7 +173,7 @@ final class BatchSender {
 
     /** Builds the next batch once there is memory for it, and continues. */
     private void prepare() {
-        if (isPreparing || waiting.isEmpty()) {
+        if (isPreparing || waiting.isEmpty() || awaitsBurst()) {
             return;
         }
         isPreparing = true;
@@ -170,6 +185,7 @@ final class BatchSender {
             bytes += next.bytes();
             some.add(next);
         }
+        expected = Math.max(0, expected - some.size());
         int capacity = (int) bytes;
         memory.take(MemoryBudget.Lane.APPEND, capacity, loop, grant -> {
             BatchBuilder records = new BatchBuilder(capacity);
@@ -179,6 +195,25 @@ final class BatchSender {
             isPreparing = false;
             next();
         });
+    }
+
+    /** Returns whether the next batch waits for more messages. It then continues by itself. */
+    private boolean awaitsBurst() {
+        boolean isIncomplete = expected >= BURST && waiting.size() < expected;
+        if (isIncomplete && burstTimeout == null) {
+            burstTimeout = loop.schedule(
+                    () -> {
+                        burstTimeout = null;
+                        expected = 0;
+                        next();
+                    },
+                    BURST_WAIT_MILLIS,
+                    TimeUnit.MILLISECONDS);
+        } else if (!isIncomplete && burstTimeout != null) {
+            burstTimeout.cancel(false);
+            burstTimeout = null;
+        }
+        return isIncomplete;
     }
 
     private void number(Batch batch) {
@@ -200,6 +235,7 @@ final class BatchSender {
         unanswered--;
         if (fault == null) {
             batch.isStored = true;
+            expected += batch.waiters.size();
             for (Batch first = inFlight.peek(); first != null && first.isStored; first = inFlight.peek()) {
                 inFlight.remove();
             }

@@ -229,8 +229,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     private void receive(Object message) {
         if (message instanceof Frame frame) {
-            int method = frame instanceof Frame.OfMethod called ? called.id() : 0;
-            attempt(frame.channel(), method, () -> receive(frame));
+            try {
+                receive(frame);
+            } catch (AmqpException e) {
+                failed(frame.channel(), frame instanceof Frame.OfMethod called ? called.id() : 0, e);
+            }
         } else if (message instanceof AmqpException damaged) {
             fail(damaged, 0);
         } else if (message == FrameDecoder.Greeting.AMQP_0_9_1) {
@@ -245,13 +248,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
         try {
             task.run();
         } catch (AmqpException e) {
-            ClientChannel failed = channels.get(channel);
-            if (failed == null || e.code().closesConnection()) {
-                fail(e, method);
-            } else {
-                LOG.info("Channel {} of {} is closed: {}", channel, this, e.text());
-                failed.fail(e, method);
-            }
+            failed(channel, method, e);
+        }
+    }
+
+    private void failed(int channel, int method, AmqpException why) {
+        ClientChannel failed = channels.get(channel);
+        if (failed == null || why.code().closesConnection()) {
+            fail(why, method);
+        } else {
+            LOG.info("Channel {} of {} is closed: {}", channel, this, why.text());
+            failed.fail(why, method);
         }
     }
 

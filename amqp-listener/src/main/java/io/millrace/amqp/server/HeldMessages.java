@@ -28,6 +28,7 @@ final class HeldMessages {
     private final Outstanding outstanding;
     private final LongSupplier nanos;
     private final Consumer<Subscription> onRoom;
+    private final Consumer<List<Held>> onAck = this::done;
     private final LeaseKeeper leases;
     private final UnackedTags<Held> unacked = new UnackedTags<>();
     private final Map<QueueWorker, Subscription> subscriptions = new HashMap<>();
@@ -90,7 +91,7 @@ final class HeldMessages {
     }
 
     void ack(ClientMethod.Ack method) {
-        settle(method.tag(), method.multiple(), this::done);
+        settle(method.tag(), method.multiple(), onAck);
     }
 
     void nack(ClientMethod.Nack method) {
@@ -157,14 +158,20 @@ final class HeldMessages {
     }
 
     private void noted(List<Held> some) {
-        each(some, (worker, messages) -> {
-            Subscription subscription = forget(worker, messages.size());
-            ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
-            if (subscription != null && ahead != null) {
-                ahead.acked(messages.size(), nanos.getAsLong());
-                onRoom.accept(subscription); // without waiting until the log has the ack
-            }
-        });
+        if (some.size() == 1) { // most clients ack each message by itself
+            noted(some.get(0).worker(), 1);
+        } else {
+            each(some, (worker, messages) -> noted(worker, messages.size()));
+        }
+    }
+
+    private void noted(QueueWorker worker, int count) {
+        Subscription subscription = forget(worker, count);
+        ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
+        if (subscription != null && ahead != null) {
+            ahead.acked(count, nanos.getAsLong());
+            onRoom.accept(subscription); // without waiting until the log has the ack
+        }
     }
 
     private void returned(List<Held> some) {
@@ -222,8 +229,9 @@ final class HeldMessages {
     /** Acks messages with the next {@link #flush}. */
     private void ack(Collection<Held> messages) {
         outstanding.add(messages.size());
-        messages.forEach(one ->
-                acked.computeIfAbsent(one.worker(), any -> new ArrayList<>()).add(one));
+        for (Held one : messages) {
+            acked.computeIfAbsent(one.worker(), any -> new ArrayList<>()).add(one);
+        }
     }
 
     /** Returns messages to their queues. */

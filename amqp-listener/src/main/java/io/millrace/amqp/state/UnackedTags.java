@@ -38,17 +38,21 @@ public final class UnackedTags<T> {
      * @throws AmqpException if the tag is unknown
      */
     public List<T> take(long tag, boolean multiple) {
-        return List.copyOf(takeTagged(tag, multiple).values());
+        return multiple ? List.copyOf(takeTagged(tag, true).values()) : List.of(takeOne(tag));
+    }
+
+    private T takeOne(long tag) {
+        T message = unacked.remove(tag);
+        if (message == null) {
+            throw unknown(tag);
+        }
+        return message;
     }
 
     /** Removes messages as {@link #take} does, and returns them by their tags, in order. */
     public Map<Long, T> takeTagged(long tag, boolean multiple) {
         if (!multiple) {
-            T message = unacked.remove(tag);
-            if (message == null) {
-                throw unknown(tag);
-            }
-            return Map.of(tag, message);
+            return Map.of(tag, takeOne(tag));
         }
         if (tag < 0 || tag > last) {
             throw unknown(tag);

@@ -8,6 +8,7 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,7 @@ public final class Fields {
     }
 
     private static String string(ByteBuf in, long length) {
-        return new String(bytes(in, length), StandardCharsets.UTF_8);
+        return length == 0 ? "" : new String(bytes(in, length), StandardCharsets.UTF_8);
     }
 
     /** Reads a table, in the order of its fields. */
@@ -153,12 +154,18 @@ public final class Fields {
 
     /** Writes a string of up to 255 bytes. A longer one is cut, which only happens to texts for people. */
     static void writeShortString(ByteBuf out, String text) {
+        byte[] bytes = shortBytes(text);
+        out.writeByte(bytes.length).writeBytes(bytes);
+    }
+
+    /** Returns as much of a text in UTF-8 as fits into a short string. */
+    static byte[] shortBytes(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         int length = Math.min(LONGEST_SHORT_STRING, bytes.length);
         while (length < bytes.length && (bytes[length] & 0xC0) == 0x80) {
             length--; // not within a character
         }
-        out.writeByte(length).writeBytes(bytes, 0, length);
+        return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }
 
     static void writeLongString(ByteBuf out, byte[] bytes) {

@@ -12,13 +12,13 @@ public final class FrameReader {
     private static final int TOLERANCE = OVERHEAD;
 
     private static final int PROTOCOL_HEADER = 8;
-    private static final int PREFIX = 7;
-    private static final int METHOD = 1;
-    private static final int HEADER = 2;
-    private static final int BODY = 3;
-    private static final int HEARTBEAT = 8;
-    private static final int END = 0xCE;
-    private static final int BASIC = 60;
+    static final int PREFIX = 7;
+    static final int METHOD = 1;
+    static final int HEADER = 2;
+    static final int BODY = 3;
+    static final int HEARTBEAT = 8;
+    static final int END = 0xCE;
+    static final int BASIC = 60;
 
     private int maxFrame;
 
@@ -56,8 +56,9 @@ public final class FrameReader {
             return null;
         }
         int start = in.readerIndex();
-        int type = in.getUnsignedByte(start);
-        int channel = in.getUnsignedShort(start + 1);
+        int first = in.getInt(start);
+        int type = first >>> 24;
+        int channel = (first >>> 8) & 0xFFFF;
         long size = in.getUnsignedInt(start + 3);
         if (size + OVERHEAD > (long) maxFrame + TOLERANCE) {
             throw new AmqpException(
@@ -67,10 +68,20 @@ public final class FrameReader {
         if (in.readableBytes() < size + OVERHEAD) {
             return null;
         }
-        ByteBuf payload = in.skipBytes(PREFIX).readSlice((int) size);
-        if (in.readUnsignedByte() != END) {
+        int end = start + PREFIX + (int) size;
+        if (in.getUnsignedByte(end) != END) {
             throw new AmqpException(ReplyCode.FRAME_ERROR, "a frame does not end with the octet 206");
         }
+        // The payload is read in place: a slice would cost as much as an ack's fields.
+        int received = in.writerIndex();
+        try {
+            return frame(type, channel, in.setIndex(start + PREFIX, end));
+        } finally {
+            in.setIndex(end + 1, received);
+        }
+    }
+
+    private static Frame frame(int type, int channel, ByteBuf payload) {
         return switch (type) {
             case METHOD -> {
                 int id = (int) Fields.longInt(payload);

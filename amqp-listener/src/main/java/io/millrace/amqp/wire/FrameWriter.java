@@ -1,15 +1,32 @@
 package io.millrace.amqp.wire;
 
+import static io.millrace.amqp.wire.FrameReader.BASIC;
+import static io.millrace.amqp.wire.FrameReader.BODY;
+import static io.millrace.amqp.wire.FrameReader.END;
+import static io.millrace.amqp.wire.FrameReader.HEADER;
+import static io.millrace.amqp.wire.FrameReader.HEARTBEAT;
+import static io.millrace.amqp.wire.FrameReader.METHOD;
+import static io.millrace.amqp.wire.FrameReader.OVERHEAD;
+import static io.millrace.amqp.wire.FrameReader.PREFIX;
+
 import io.netty.buffer.ByteBuf;
 
 /** Writes frames. */
 public final class FrameWriter {
-    private static final int BASIC = 60;
+    /** The bytes of a content header before its properties: class, weight and size of the body. */
+    private static final int HEADER_FIELDS = 12;
 
     private FrameWriter() {}
 
     public static void method(ByteBuf out, int channel, ServerMethod method) {
-        frame(out, 1, channel, method.payload(), 0, method.payload().length);
+        out.writeBytes(method(new Octets(OVERHEAD + method.payload().length), channel, method)
+                .full());
+    }
+
+    private static Octets method(Octets out, int channel, ServerMethod method) {
+        return prefix(out, METHOD, channel, method.payload().length)
+                .bytes(method.payload())
+                .number(END, 1);
     }
 
     /**
@@ -19,22 +36,29 @@ public final class FrameWriter {
      */
     public static void content(
             ByteBuf out, int channel, ServerMethod method, byte[] properties, byte[] body, int maxFrame) {
-        method(out, channel, method);
-        out.writeByte(2).writeShort(channel).writeInt(12 + properties.length);
-        out.writeShort(BASIC).writeShort(0).writeLong(body.length).writeBytes(properties);
-        out.writeByte(0xCE);
-        int most = maxFrame - FrameReader.OVERHEAD;
+        int header = HEADER_FIELDS + properties.length;
+        Octets first = method(new Octets(2 * OVERHEAD + method.payload().length + header), channel, method);
+        prefix(first, HEADER, channel, header)
+                .number(BASIC, 2)
+                .number(0, 2)
+                .number(body.length, 8)
+                .bytes(properties)
+                .number(END, 1);
+        out.writeBytes(first.full());
+        int most = maxFrame - OVERHEAD;
         for (int from = 0; from < body.length; from += most) {
-            frame(out, 3, channel, body, from, Math.min(most, body.length - from));
+            int length = Math.min(most, body.length - from);
+            out.writeBytes(prefix(new Octets(PREFIX), BODY, channel, length).full());
+            out.writeBytes(body, from, length).writeByte(END);
         }
     }
 
     public static void heartbeat(ByteBuf out) {
-        frame(out, 8, 0, new byte[0], 0, 0);
+        out.writeBytes(
+                prefix(new Octets(OVERHEAD), HEARTBEAT, 0, 0).number(END, 1).full());
     }
 
-    private static void frame(ByteBuf out, int type, int channel, byte[] payload, int from, int length) {
-        out.writeByte(type).writeShort(channel).writeInt(length);
-        out.writeBytes(payload, from, length).writeByte(0xCE);
+    private static Octets prefix(Octets out, int type, int channel, int length) {
+        return out.number(type, 1).number(channel, 2).number(length, 4);
     }
 }

@@ -17,6 +17,10 @@ public final class ServerMethod {
         payload = ByteBufUtil.getBytes(out);
     }
 
+    private ServerMethod(byte[] payload) {
+        this.payload = payload;
+    }
+
     private static ServerMethod plain(int id) {
         return new ServerMethod(id, out -> {});
     }
@@ -165,12 +169,17 @@ public final class ServerMethod {
 
     public static ServerMethod deliver(
             String consumer, long tag, boolean redelivered, String exchange, String routingKey) {
-        return new ServerMethod(MethodId.DELIVER, out -> {
-            Fields.writeShortString(out, consumer);
-            out.writeLong(tag).writeBoolean(redelivered);
-            Fields.writeShortString(out, exchange);
-            Fields.writeShortString(out, routingKey);
-        });
+        byte[] to = Fields.shortBytes(consumer);
+        byte[] from = Fields.shortBytes(exchange);
+        byte[] key = Fields.shortBytes(routingKey);
+        return new ServerMethod(new Octets(16 + to.length + from.length + key.length)
+                .number(MethodId.DELIVER, 4)
+                .shortString(to)
+                .number(tag, 8)
+                .number(redelivered ? 1 : 0, 1)
+                .shortString(from)
+                .shortString(key)
+                .full());
     }
 
     public static ServerMethod getOk(long tag, boolean redelivered, String exchange, String routingKey, long left) {

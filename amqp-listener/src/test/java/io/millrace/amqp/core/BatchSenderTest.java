@@ -146,6 +146,35 @@ final class BatchSenderTest {
     }
 
     @Test
+    void afterManyConfirmsOneBatchHasAsManyNewMessages() {
+        socket.freezeTime();
+        publish(0, 20);
+        store(0);
+
+        IntStream.range(20, 39).forEach(number -> publish(number, number + 1));
+        assertThat(partition.arriving).isEmpty();
+        publish(39, 40);
+
+        assertThat(partition.arriving).hasSize(1);
+        store(0);
+        assertThat(confirmed).isEqualTo(numbers(40));
+    }
+
+    @Test
+    void aBatchWaitsForTheExpectedMessagesOnlyBriefly() {
+        socket.freezeTime();
+        publish(0, 20);
+        store(0);
+        publish(20, 21);
+
+        socket.advanceTimeBy(BatchSender.BURST_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        socket.runPendingTasks();
+        assertThat(partition.arriving).hasSize(1);
+        publish(21, 22);
+        assertThat(partition.arriving).as("the next one does not wait").hasSize(2);
+    }
+
+    @Test
     void whatArrivesTogetherIsOneBatchAndTheNextOneDoesNotWait() {
         publish(0, 50);
         publish(50, 100);
@@ -156,6 +185,7 @@ final class BatchSenderTest {
         assertThat(partition.arriving).hasSize(BatchSender.MOST_IN_FLIGHT);
         store(0);
         assertThat(confirmed).hasSize(50);
+        pause();
         while (!partition.arriving.isEmpty()) {
             store(0);
         }

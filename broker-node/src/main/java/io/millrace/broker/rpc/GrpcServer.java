@@ -44,6 +44,7 @@ import io.millrace.protocol.OneCopy;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.ProduceServiceGrpc;
+import io.millrace.v1.QueueServiceGrpc;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
@@ -263,15 +264,17 @@ public final class GrpcServer {
 
     /** Chooses the thread for a call's messages; null is the pool. */
     private static final class ByMethod implements ServerCallExecutorSupplier {
-        private static final String PRODUCE =
-                ProduceServiceGrpc.getProduceMethod().getFullMethodName();
-        private static final String FETCH = FetchServiceGrpc.getFetchMethod().getFullMethodName();
+        /** Streams with many messages, whose handlers never block. They run on the connection's thread. */
+        private static final Set<String> DIRECT = Set.of(
+                ProduceServiceGrpc.getProduceMethod().getFullMethodName(),
+                FetchServiceGrpc.getFetchMethod().getFullMethodName(),
+                QueueServiceGrpc.getWorkMethod().getFullMethodName());
 
         @Override
         @SuppressWarnings("NullAway") // gRPC documents null as "the server's own executor"
         public <Q, A> Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
             String method = call.getMethodDescriptor().getFullMethodName();
-            return method.equals(PRODUCE) || method.equals(FETCH) ? Runnable::run : null;
+            return DIRECT.contains(method) ? Runnable::run : null;
         }
     }
 

@@ -27,7 +27,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream of one worker. Messages from the worker arrive on the call's own serial thread; messages to it come from
+ * The stream of one worker. Messages from the worker arrive on the connection's thread; messages to it come from
  * the queues' thread. The worker's credit limits deliveries. The number of unanswered settlements is limited too: at
  * the limit no further requests are read. The lock guards the response observer.
  */
