@@ -3,7 +3,7 @@
 
 Ends with exit code 0 only where every aim is met. Both run with their default settings, unless the table says 'tuned'; Millrace forces every record to the disks of a majority before it acknowledges.
 """
-import argparse, collections, glob, json, os, shutil, statistics, subprocess, sys, tempfile
+import argparse, collections, json, os, shutil, statistics, subprocess, sys, tempfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 HOME = os.environ.get("MR_BENCH_HOME", os.path.join(tempfile.gettempdir(), "mrbench"))
@@ -30,10 +30,6 @@ def cpu_per_million(row):
     return work(row, row.get("msgs_s", 0) * row.get("secs", 20) / 1e6)
 
 
-def brokers_cpu_per_gb(row):
-    return row["brokers_cpu_s"] / (row["mb_s"] * row["secs"] / 1000) if row.get("mb_s") else None
-
-
 def latency(kind, percentile):
     return lambda row: row.get(kind, {}).get(percentile)
 
@@ -45,11 +41,7 @@ def of_brokers(key):
 
 AT_LEAST, AT_MOST = "≥", "≤"
 
-# Kafka's producer with large batches, as the harness has it for Kafka
-TUNED = ["p.batch.size=262144", "p.linger.ms=5", "p.buffer.memory=67108864"]
-
 # Suites, and what they must show: (what, unit, figure, row of Millrace, row of the other, the other's name, at least or at most, how many times the other's)
-# A row of the other that begins with "millrace " is one of Millrace too.
 AIMS = {
     "produce": (["duel:w1"], [
         ("produce 1 KiB, 3 brokers", "MB/s", mb_s, "duel_produce_1k", "duel_produce_1k_kafka_tuned", "Kafka, tuned", AT_LEAST, 4),
@@ -61,11 +53,6 @@ AIMS = {
     "replay": (["duel:w2"], [
         ("replay 1 KiB", "MB/s", mb_s, "duel_replay_1024", "duel_replay_1024", "Kafka", AT_LEAST, 1.5),
         ("replay 100 B", "records/s", records_s, "duel_replay_100", "duel_replay_100", "Kafka", AT_LEAST, 1.5)]),
-    "kafka-client": (["duel:w1", "duel:w2"], [
-        ("Kafka's client, produce 1 KiB, 3 brokers", "MB/s", mb_s, "kafka_client_produce", "duel_produce_1k_kafka_tuned", "Kafka, tuned", AT_LEAST, 2.5),
-        ("", "CPU s/GB of brokers", brokers_cpu_per_gb, "kafka_client_produce", "duel_produce_1k_kafka_tuned", "Kafka, tuned", AT_MOST, 1 / 3),
-        ("", "CPU s/GB of brokers", brokers_cpu_per_gb, "kafka_client_produce", "millrace duel_produce_1k", "gRPC API", AT_MOST, 1.2),
-        ("Kafka's client, replay 1 KiB", "MB/s", mb_s, "kafka_client_replay", "duel_replay_1024", "Kafka", AT_LEAST, 1)]),
     "latency": (["duel:w3"], [
         ("end to end, 5,000 records/s", "ms, p50", latency("e2e_ms", "p50"), "duel_e2e_5k", "duel_e2e_5k_kafka_default", "Kafka", AT_MOST, 0.1),
         ("", "ms, p99", latency("e2e_ms", "p99"), "duel_e2e_5k", "duel_e2e_5k_kafka_default", "Kafka", AT_MOST, 0.1)]),
@@ -98,27 +85,6 @@ def run(harness, runs, suites, results):
     subprocess.run([os.path.join(harness, "run.py"), "--runs", str(runs), *suites], env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, check=True)
 
 
-def run_kafka_client(runs, results):
-    """Kafka's own client against Millrace, by the harness that the suites before have built."""
-    environment = {**os.environ, "MR_BENCH_HOME": HOME, "KAFKA": "1"}
-    for _ in range(runs):
-        subprocess.run([f"{HERE}/millrace/up.sh"], env=environment, check=True, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        try:
-            write_row(results, "kafka_client_produce", "produce", "size=1024", "warm=15", "secs=20", *TUNED)
-            write_row(results, "kafka_client_replay", "consume", "create=0", "size=1024", "secs=15")
-        finally:
-            subprocess.run([f"{HERE}/millrace/down.sh"], env=environment, stdin=subprocess.DEVNULL)
-
-
-def write_row(results, name, workload, *options):
-    pids = {os.path.basename(path)[4:-4]: open(path).read().strip() for path in glob.glob(f"{HOME}/run/millrace/node*.pid")}
-    command = ["java", "-Xms1g", "-Xmx2g", "-cp", f"{HOME}/classes/kafka:{HOME}/lib/kafka/*", "mrbench.Main", "KafkaDriver", workload,
-               "bootstrap=" + ",".join(f"127.0.0.1:{17570 + int(node)}" for node in sorted(pids)), "pids=" + ",".join(f"n{node}={pid}" for node, pid in pids.items()), "topic=bench", *options]
-    output = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True).stdout
-    with open(os.path.join(results, "millrace.jsonl"), "a") as rows_of_millrace:
-        rows_of_millrace.write(json.dumps({"name": name, **json.loads([line for line in output.splitlines() if line.startswith("{")][-1])}) + "\n")
-
-
 def rows(results):
     """{(whether it is Millrace, name of the run): what each round gave}; without those that failed."""
     found = collections.defaultdict(list)
@@ -144,7 +110,7 @@ def number(value):
 def show(aims, found):
     missed = 0
     for what, unit, figure, ours, theirs, other, direction, times in aims:
-        mine, its = median(figure, found[True, ours]), median(figure, found[theirs.startswith("millrace "), theirs.removeprefix("millrace ")])
+        mine, its = median(figure, found[True, ours]), median(figure, found[False, theirs])
         ratio = mine / its if mine is not None and its else None
         met = ratio is not None and (ratio >= times if direction == AT_LEAST else ratio <= times)
         missed += not met
@@ -165,8 +131,6 @@ def main():
         with tempfile.TemporaryDirectory() as results:
             try:
                 run(options.harness, options.runs, suites, results)
-                if each == "kafka-client":
-                    run_kafka_client(options.runs, results)
             except subprocess.CalledProcessError as failed:
                 print(f"{each}: did not run: {(failed.stderr.strip() or str(failed)).splitlines()[-1]}", flush=True)
             missed += show(aims, rows(results))

@@ -15,25 +15,22 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--loads", nargs="+", type=float, default=[1, 3, 10, 30, 100], metavar="MB/s", help="what is offered, before as much as can be")
     parser.add_argument("--seconds", type=int, default=12, help="how long each load is measured")
-    parser.add_argument("--tls", action="store_true", help="measure a second cluster, whose connections all use TLS")
     options = parser.parse_args()
-    with installation() as home:
-        for tls in [False, True] if options.tls else [False]:
-            with Cluster(3, home, tls) as cluster:
-                measure(cluster, options, "TLS" if tls else "")
+    with installation() as home, Cluster(3, home) as cluster:
+        measure(cluster, options)
 
 
-def measure(cluster, options, name):
+def measure(cluster, options):
     cluster.command("topic", "create", "replay", "--partitions", 6)
     cluster.bench("--topic", "replay", "--warm-up", 0, "--seconds", WARM_UP_SECONDS)
-    print(f"{name:4} {'offered':>8} {'MB/s':>8} {'p50 ms':>8} {'p99 ms':>8} {'CPU s/GB':>9} {'CPU s/s':>8}", flush=True)
+    print(f"{'offered':>8} {'MB/s':>8} {'p50 ms':>8} {'p99 ms':>8} {'CPU s/GB':>9} {'CPU s/s':>8}", flush=True)
     for load in [*options.loads, None]:
         rate = ["--rate", round(load * 1e6 / RECORD_BYTES)] if load else []
         row = cluster.bench("--record-bytes", RECORD_BYTES, "--warm-up", 5, "--seconds", options.seconds, *rate)
         cpu, latency = row["cpuSeconds"], row["latency"]
-        print(f"{name:4} {load or 'all':>8} {row['megabytesPerSecond']:8.1f} {latency['p50']:8.1f} {latency['p99']:8.1f} {cpu / (row['bytes'] / 1e9):9.2f} {cpu / options.seconds:8.2f}", flush=True)
+        print(f"{load or 'all':>8} {row['megabytesPerSecond']:8.1f} {latency['p50']:8.1f} {latency['p99']:8.1f} {cpu / (row['bytes'] / 1e9):9.2f} {cpu / options.seconds:8.2f}", flush=True)
     row = cluster.bench("replay", "--warm-up", 2, "--seconds", options.seconds, workload="consume")
-    print(f"{name:4} {'replay':>8} {row['megabytesPerSecond']:8.1f} {'':17} {row['cpuSeconds'] / (row['bytes'] / 1e9):9.2f}", flush=True)
+    print(f"{'replay':>8} {row['megabytesPerSecond']:8.1f} {'':17} {row['cpuSeconds'] / (row['bytes'] / 1e9):9.2f}", flush=True)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@
 #                                            with Celery, where Debian's celery is, and with Bunny, where Debian's
 #                                            ruby-bunny is
 #   integration-tests/show/amqp.sh --only 1  one point; several with commas
+#   integration-tests/show/amqp.sh --harness DIR  also PerfTest beside RabbitMQ, which the benchmark harness in DIR starts
 #   CELERY=PYTHON integration-tests/show/amqp.sh  with a Python that has Celery 5.5 or newer, which Debian does not have:
 #                                                 python3 -m venv V && V/bin/pip install celery; CELERY=V/bin/python
 #
@@ -13,11 +14,12 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-ONLY=""
+ONLY="" HARNESS=""
 while [ $# -gt 0 ]; do
   case "$1" in
     --only) ONLY=",${2:?--only needs numbers},"; shift ;;
-    *) sed -n '2,12p' "$0"; exit 2 ;;
+    --harness) HARNESS="${2:?--harness needs a folder}"; shift ;;
+    *) sed -n '2,13p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -82,7 +84,7 @@ fi
 if wanted 3; then
   title "3. Every confirmed task is done, though a worker and the broker are killed; damaged frames; the codec beside RabbitMQ's"
   tests "the listener's tests" '^amqp:|Tests run:.*(AmqpIT|Test)$' integration-tests \
-    "JavaClientTest,ExchangeTest,TransactionTest,DelayLevelsTest,OtherClientsTest,FullDiskTest,BadClientTest,CodecTest,ChannelStateTest,RouteTableTest,DeathsTest" AmqpIT
+    "JavaClientTest,ExchangeTest,TransactionTest,DelayLevelsTest,OtherClientsTest,FullDiskTest,BadClientTest,CodecTest,ChannelStateTest,RouteTableTest,DeathsTest,QueueLifeTest,ConsumerLifeTest" AmqpIT
 fi
 
 if wanted 4; then
@@ -145,10 +147,19 @@ if wanted 7; then
   fi
 fi
 
+# Another broker would disturb the measurements.
+if [ -n "$BROKER" ] && kill "$BROKER" 2> /dev/null; then wait "$BROKER"; BROKER=""; fi
+
 if wanted 8; then
   title "8. 10,000 queues, declared by 100 connections: declares a second, heap and processor time while idle, beside the aims"
   benchmarks/declares.py 2>&1 | sed 's/^/  /'
   verdict "${PIPESTATUS[0]}" "many queues"
+fi
+
+if [ -n "$HARNESS" ] && wanted 9; then
+  title "9. PerfTest with one producer and ten consumers, three brokers, beside RabbitMQ's quorum queues"
+  benchmarks/amqp.py "$HARNESS" 2> "$OUT/duel.txt" | sed 's/^/  /'
+  verdict "${PIPESTATUS[0]}" "3 times its messages a second with a prefetch of 100, at least its rate with 1, and no higher median"
 fi
 
 title "Result"

@@ -2,19 +2,21 @@
 # Shows, with a figure for each point, that clients and tools of Apache Kafka work unchanged with three brokers. Needs what .ci/run installs.
 #
 #   integration-tests/show/kafka.sh                 every point, about ten minutes on two cores
-#   integration-tests/show/kafka.sh --long          also beside Apache Kafka 4.3.1: the output of its tools, and the speed of its client
+#   integration-tests/show/kafka.sh --long          also the output of Kafka's tools, beside Apache Kafka 4.3.1
+#   integration-tests/show/kafka.sh --harness DIR   also the speed of Kafka's client with both, by the benchmark harness in DIR
 #   integration-tests/show/kafka.sh --only LIST     these points alone, such as 1,2
 #
 # Ends with exit code 0 only where every point held.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-LONG="" ONLY=""
+LONG="" ONLY="" HARNESS=""
 while [ $# -gt 0 ]; do
   case "$1" in
     --long) LONG=1 ;;
+    --harness) HARNESS="${2:?}"; shift ;;
     --only) ONLY=",${2:?},"; shift ;;
-    *) sed -n '2,8p' "$0"; exit 2 ;;
+    *) sed -n '2,9p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -48,7 +50,7 @@ start_cluster() {
 restart_cluster() { kill $LOCAL; wait $LOCAL; start_cluster; }
 
 LOCAL=""
-trap 'kill $LOCAL 2> /dev/null; wait $LOCAL; rm -rf "$OUT"' EXIT
+trap '[ -z "$LOCAL" ] || { kill $LOCAL 2> /dev/null; wait $LOCAL; }; rm -rf "$OUT"' EXIT
 start_cluster
 
 # The brokers of a list in JSON that kcat prints.
@@ -179,12 +181,6 @@ sys.exit(0 if consumed >= acknowledged and joined == 0 and gap < 1000 else 1)
 PYTHON
 }
 
-# Kafka's own producer against an address: the last line of its report.
-produce() { # SERVERS
-  K org.apache.kafka.tools.TopicCommand --bootstrap-server "$1" --create --topic speed --partitions 6 --replication-factor 1 > /dev/null 2>&1
-  K org.apache.kafka.tools.ProducerPerformance --bootstrap-server "$1" --topic speed --num-records 1000000 --record-size 1024 --throughput -1 2> /dev/null | tail -1
-}
-
 # One broker of Millrace, with its Kafka port 7655, or one of Apache Kafka, on port 7660. BROKER is its process.
 start_millrace() { # HEAP
   rm -rf "$OUT/one" "$OUT/one.ready"
@@ -220,16 +216,6 @@ same_output() {
   head -40 "$OUT/differences.txt"
   echo "  $(grep -c '^exit code' "$OUT/millrace.txt") commands, $(grep -c '^[<>]' "$OUT/differences.txt") lines differ"
   [ ! -s "$OUT/differences.txt" ] && [ "$(grep -c '^exit code' "$OUT/millrace.txt")" -gt 100 ]
-}
-
-# One broker of each system, one after the other, with the same heap.
-beside_kafka() {
-  start_millrace 1g || return 1
-  echo "  Millrace: $(produce 127.0.0.1:7655)"
-  stop_broker; rm -rf "$OUT/one"
-  start_kafka 1g || return 1
-  echo "  Kafka:    $(produce 127.0.0.1:7660)"
-  stop_broker; rm -rf "$OUT/kafka"
 }
 
 if wanted 1; then
@@ -278,8 +264,10 @@ if [ -n "$LONG" ] && wanted 11; then
   title "11. The output of Kafka's tools, beside Apache Kafka 4.3.1"
   same_output; verdict $? "equal output, except for documented differences"
 fi
-if [ -n "$LONG" ] && wanted 12; then
-  title "12. One million records of 1 KiB by Kafka's own producer, one broker, beside Apache Kafka 4.3.1"
-  beside_kafka; verdict $? "both measured"
+if [ -n "$HARNESS" ] && wanted 12; then
+  title "12. Kafka's own client writes and replays records of 1 KiB, three brokers, beside Apache Kafka 4.3.1"
+  kill $LOCAL; wait $LOCAL; LOCAL=""
+  (unset MILLRACE_HEAP; benchmarks/kafka_client.py "$HARNESS")
+  verdict $? "2.5 times Kafka's rate at a third of its processor time, and at least its replay"
 fi
 exit $FAILED

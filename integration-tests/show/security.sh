@@ -3,6 +3,7 @@
 #
 #   integration-tests/show/security.sh               every point
 #   integration-tests/show/security.sh --only LIST   these points alone, such as 1,4
+#   integration-tests/show/security.sh --long        also what TLS costs, which takes another twelve minutes
 #
 # Point 6 needs Chromium, and 'npm ci' in integration-tests/clients/console. The brokers listen on loopback, on free ports.
 # Point 14 needs root: its brokers are in network namespaces, which it makes and removes.
@@ -11,11 +12,12 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-ONLY=""
+ONLY="" LONG=""
 while [ $# -gt 0 ]; do
   case "$1" in
     --only) ONLY=",${2:?--only needs numbers},"; shift ;;
-    *) sed -n '2,10p' "$0"; exit 2 ;;
+    --long) LONG=1 ;;
+    *) sed -n '2,11p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -298,6 +300,13 @@ if wanted 14; then
   else
     verdict 1 "network namespaces cannot be made: run the script as root"
   fi
+fi
+
+if [ -n "$LONG" ] && wanted 15; then
+  title "15. What TLS costs three brokers"
+  kill "${PIDS[@]}" 2> /dev/null; wait; PIDS=()
+  (unset MILLRACE_HEAP; benchmarks/tls.py)
+  verdict $? "at most 15 % less throughput, and a median at most 10 % higher"
 fi
 
 title "Result"
