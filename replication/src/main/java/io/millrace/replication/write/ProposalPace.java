@@ -13,7 +13,7 @@ package io.millrace.replication.write;
  * duration of an entry. It waits even if the shard is idle. Otherwise a command, such as the lease of the burst's
  * records, would take an entry of its own, and the next burst would wait behind it.
  *
- * <p>If little has arrived while the burst was in flight, the clients are certain to wait for its answer. Then the next
+ * <p>If little has arrived while a large burst was in flight, its clients were waiting for their answers. Then the next
  * entry waits twice as long, so that a slow client does not split its burst.
  */
 final class ProposalPace {
@@ -26,6 +26,9 @@ final class ProposalPace {
 
     /** An entry with a payload of this size is a burst. */
     static final int BURST_BYTES = 32 << 10;
+
+    /** A smaller burst is more likely the trickle of a client that sends few requests at a time. */
+    private static final int LARGE_BURST_BYTES = 128 << 10;
 
     private final long leastNanos;
     private long entryNanos; // moving average of the duration of an entry
@@ -53,7 +56,8 @@ final class ProposalPace {
     void settled(long nowNanos, long tookNanos, long payloadBytes, long queuedBytes) {
         entryNanos += (tookNanos - entryNanos) / WEIGHT;
         expectedBytes = payloadBytes < BURST_BYTES ? Long.MAX_VALUE : queuedBytes + payloadBytes * 7 / 8;
-        long patience = queuedBytes < payloadBytes / QUIET ? SHARE * entryNanos : entryNanos;
+        boolean isAwaited = payloadBytes >= LARGE_BURST_BYTES && queuedBytes < payloadBytes / QUIET;
+        long patience = isAwaited ? SHARE * entryNanos : entryNanos;
         burstDueNanos = nowNanos + Math.min(MOST * leastNanos, patience);
     }
 

@@ -39,19 +39,21 @@ class ProposalPaceTest {
 
     @Test
     void afterABurstAnIdleShardWaitsForTheNextOne() {
-        settleMany(10, 80_000, 500);
+        settleMany(10, 200_000, 500);
         pace.calm();
 
-        assertThat(pace.expectedBytes()).isEqualTo(70_500);
+        assertThat(pace.expectedBytes()).isEqualTo(175_500);
         assertThat(pace.leftNanos(1_000)).as("twice the duration of an entry").isEqualTo(6);
         assertThat(pace.leftNanos(1_006)).as("if it does not arrive").isZero();
     }
 
     @Test
     void aSteadyStreamWaitsForTheDurationOfAnEntry() {
-        settleMany(10, 80_000, 40_000);
-
+        settleMany(10, 200_000, 100_000);
         assertThat(pace.leftNanos(1_000)).isEqualTo(3);
+
+        settleMany(10, 80_000, 0);
+        assertThat(pace.leftNanos(1_000)).as("a trickle").isEqualTo(3);
     }
 
     @Test
