@@ -13,6 +13,10 @@ import io.millrace.client.MillraceClient;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -69,6 +73,31 @@ final class QueueLifeTest extends BrokerFixture {
         publish("again");
 
         await().during(Duration.ofMillis(400)).until(() -> messages("again") == 1);
+    }
+
+    @Test
+    void queuesThatAreDeclaredTogetherDeliverTheirMessages() throws Exception {
+        int count = 40;
+        CountDownLatch delivered = new CountDownLatch(count);
+        List<Connection> clients = new ArrayList<>();
+        try {
+            List<Channel> channels = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+                clients.add(broker.clients().newConnection());
+                channels.add(clients.get(i).createChannel());
+            }
+            for (int i = 0; i < count; i++) {
+                channels.get(i).queueDeclareNoWait("together-" + i, true, false, false, null);
+            }
+            for (int i = 0; i < count; i++) {
+                channels.get(i).basicConsume("together-" + i, true, (tag, got) -> delivered.countDown(), tag -> {});
+                channels.get(i).basicPublish("", "together-" + i, null, new byte[1]);
+            }
+
+            assertThat(delivered.await(30, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            clients.forEach(Connection::abort);
+        }
     }
 
     @Test

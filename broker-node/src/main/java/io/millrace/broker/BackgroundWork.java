@@ -152,6 +152,7 @@ record BackgroundWork(BrokerConfig config, Environment environment, StartedParts
         LedTopics topics = new LedTopics(
                 core.partitions(),
                 new SharedChanges(core.metadata(), parts.pool("topic-changes", 1)),
+                core.queues().dispatch()::created,
                 parts.stateThread("topics", environment.time()),
                 environment.nanos());
         changes.onMetadata(topics::changed);

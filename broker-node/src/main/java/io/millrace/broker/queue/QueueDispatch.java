@@ -233,6 +233,16 @@ public final class QueueDispatch {
         }
     }
 
+    /** Starts the active queues of topics whose partitions were just created here. Does not block. */
+    public void created(List<Topic> topics) {
+        thread.run(() -> {
+            for (Topic topic : topics) {
+                Topic now = partitions.image().topic(topic.id());
+                topic.queues().values().forEach(entry -> changed(entry.id(), now));
+            }
+        });
+    }
+
     /** Checks the queues of topics that differ from those seen last, and all active queues after a change of leaders. */
     private void follow(ClusterImage image) {
         TopicSet before = seen;

@@ -119,7 +119,7 @@ final class TopicSagaTest {
                     new Random(1),
                     System::nanoTime);
             changes = new SharedChanges(metadata, calls);
-            led = new LedTopics(partitions, changes, thread, System::nanoTime);
+            led = new LedTopics(partitions, changes, created -> {}, thread, System::nanoTime);
             if (metadata.image().clusterId() == null) {
                 metadata.form(
                         new UUID(1, 1),

@@ -26,15 +26,18 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Creates and deletes the partitions of queues that one command declared or deleted, in the shards that this broker
  * leads. Their commands share entries, so thousands of queues take a few entries. All commands are idempotent: a new
- * leader begins with every topic that is not complete. {@link #changed} is for any thread; the rest runs on one thread.
+ * leader begins with every topic that is not complete. A queue is usable once its partition exists. The confirmation in
+ * the metadata costs as much as the declare, so it is postponed while many queues are declared. {@link #changed} is for any thread; the rest runs on one thread.
  */
 public final class LedTopics {
     private static final Logger LOG = LoggerFactory.getLogger(LedTopics.class);
@@ -47,11 +50,18 @@ public final class LedTopics {
 
     private static final long GATHER_MILLIS = 250;
 
+    /** Confirmations are postponed for 10 s at most, and all of them fit into the queue of metadata changes. */
+    private static final long CHECK_MILLIS = 500;
+
+    private static final int MOST_CHECKS = 20;
+    private static final int MOST_POSTPONED = 5_000;
+
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final long PAUSE_MILLIS = 1_000;
 
     private final Partitions partitions;
     private final SharedChanges changes;
+    private final Consumer<List<Topic>> onCreated;
     private final ScheduledExecutorService thread;
     private final LongSupplier nanos;
     private final AtomicBoolean isWoken = new AtomicBoolean();
@@ -65,11 +75,25 @@ public final class LedTopics {
     /** The shards with commands in progress. */
     private final Set<Integer> busy = new LinkedHashSet<>();
 
-    /** @param thread one thread, which is never blocked */
+    private final Postponed<Created> unconfirmed = new Postponed<>(MOST_CHECKS, MOST_POSTPONED);
+    private boolean isChecking;
+
+    /** A topic whose partition exists, and has its queues. */
+    private record Created(Shard shard, Topic topic) {}
+
+    /**
+     * @param onCreated notified of topics whose partitions exist now; must not block
+     * @param thread one thread, which is never blocked
+     */
     public LedTopics(
-            Partitions partitions, SharedChanges changes, ScheduledExecutorService thread, LongSupplier nanos) {
+            Partitions partitions,
+            SharedChanges changes,
+            Consumer<List<Topic>> onCreated,
+            ScheduledExecutorService thread,
+            LongSupplier nanos) {
         this.partitions = partitions;
         this.changes = changes;
+        this.onCreated = onCreated;
         this.thread = thread;
         this.nanos = nanos;
     }
@@ -105,17 +129,27 @@ public final class LedTopics {
         ClusterImage image = partitions.image();
         for (UUID id : image.topics().differingFrom(seen)) {
             Topic before = seen.get(id);
-            Topic now = image.topic(id);
             if (before != null && before.isLeftToLeader()) {
-                open.getOrDefault(shard(before), Set.of()).remove(id);
+                removeOpen(before);
             }
-            if (now != null && now.isLeftToLeader()) {
-                open.computeIfAbsent(shard(now), any -> new LinkedHashSet<>()).add(id);
-            }
+            addOpen(image.topic(id));
         }
         seen = image.topics();
         open.values().removeIf(Set::isEmpty);
         List.copyOf(open.keySet()).forEach(this::complete);
+    }
+
+    private void addOpen(@Nullable Topic topic) {
+        if (topic != null && topic.isLeftToLeader()) {
+            open.computeIfAbsent(shard(topic), any -> new LinkedHashSet<>()).add(topic.id());
+        }
+    }
+
+    private void removeOpen(Topic topic) {
+        Set<UUID> ofShard = open.get(shard(topic));
+        if (ofShard != null) {
+            ofShard.remove(topic.id());
+        }
     }
 
     private static int shard(Topic topic) {
@@ -131,9 +165,10 @@ public final class LedTopics {
                 .limit(MOST_AT_ONCE)
                 .flatMap(topic -> Stream.ofNullable(seen.get(topic)))
                 .toList();
-        List<CompletableFuture<?>> steps = new ArrayList<>(create(
-                shard,
-                some.stream().filter(topic -> topic.state() == Topic.State.LIVE).toList()));
+        List<Topic> declared =
+                some.stream().filter(topic -> topic.state() == Topic.State.LIVE).toList();
+        List<CompletableFuture<?>> steps = new ArrayList<>();
+        steps.add(create(shard, declared).thenRun(() -> run(0, () -> created(shard, declared))));
         some.stream()
                 .filter(topic -> topic.state() == Topic.State.DELETING)
                 .forEach(topic -> steps.add(delete(shard, topic.id())));
@@ -151,9 +186,9 @@ public final class LedTopics {
     }
 
     /** Creates partitions, and attaches their queues. The shard executes the commands in this order. */
-    private List<CompletableFuture<?>> create(Shard shard, List<Topic> topics) {
+    private CompletableFuture<?> create(Shard shard, List<Topic> topics) {
         if (topics.isEmpty()) {
-            return List.of();
+            return CompletableFuture.completedFuture(true);
         }
         long deadline = nanos.getAsLong() + TIMEOUT_NANOS;
         CompletableFuture<CommandResult> created = shard.execute(
@@ -165,25 +200,63 @@ public final class LedTopics {
                         })
                         .toList()),
                 deadline);
-        List<CompletableFuture<?>> all = new ArrayList<>();
+        List<CompletableFuture<?>> all = new ArrayList<>(List.of(created));
         for (Topic topic : topics) {
-            CompletableFuture<Boolean> made = created.thenApply(result -> true);
             for (QueueEntry queue : topic.queues().values()) {
-                OnQueue attach = new OnQueue(topic.id(), 0, queue.id(), new QueueChange.Attach(queue.atStart()));
-                made = made.thenCombine(shard.execute(attach, deadline), (before, attached) -> true);
+                all.add(shard.execute(
+                        new OnQueue(topic.id(), 0, queue.id(), new QueueChange.Attach(queue.atStart())), deadline));
             }
-            all.add(made.thenCompose(done -> changes.ready(topic.id()))
-                    .thenApply(ready -> true)
-                    .exceptionallyCompose(failure -> unlessDeleted(shard, topic, failure, deadline)));
         }
-        return all;
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
+    }
+
+    private void created(Shard shard, List<Topic> topics) {
+        onCreated.accept(topics);
+        for (Topic topic : topics) {
+            Topic now = seen.get(topic.id());
+            if (now != null && now.state() == Topic.State.LIVE) { // a dropped one is open for its deletion
+                removeOpen(topic);
+            }
+        }
+        List<Created> some =
+                topics.stream().map(topic -> new Created(shard, topic)).toList();
+        confirm(topics.size() < MANY ? some : unconfirmed.add(some));
+        checkLater();
+    }
+
+    private void checkLater() {
+        if (!isChecking && !unconfirmed.isEmpty()) {
+            isChecking = true;
+            run(CHECK_MILLIS, () -> {
+                isChecking = false;
+                confirm(unconfirmed.check());
+                checkLater();
+            });
+        }
+    }
+
+    private void confirm(List<Created> some) {
+        for (Created one : some) {
+            var unused = changes.ready(one.topic().id())
+                    .thenApply(ready -> true)
+                    .exceptionallyCompose(failure -> unlessDeleted(one.shard(), one.topic(), failure))
+                    .exceptionally(failure -> {
+                        LOG.debug("{} is left for the next attempt", one.topic().resource(), failure);
+                        run(PAUSE_MILLIS, () -> reopen(one.topic().id()));
+                        return false;
+                    });
+        }
+    }
+
+    private void reopen(UUID id) {
+        addOpen(seen.get(id));
+        changed();
     }
 
     /** Where a topic was deleted meanwhile, its shard may have deleted the partition before it was created. */
-    private static CompletableFuture<Boolean> unlessDeleted(
-            Shard shard, Topic topic, Throwable failure, long deadlineNanos) {
+    private CompletableFuture<Boolean> unlessDeleted(Shard shard, Topic topic, Throwable failure) {
         return Waiting.faultOf(failure, topic.resource()).code() == ErrorCode.UNKNOWN_TOPIC
-                ? shard.execute(new ShardCommand.DropPartitions(topic.id()), deadlineNanos)
+                ? shard.execute(new ShardCommand.DropPartitions(topic.id()), nanos.getAsLong() + TIMEOUT_NANOS)
                         .thenApply(result -> true)
                 : CompletableFuture.failedFuture(failure);
     }
