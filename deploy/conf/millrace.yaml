@@ -104,7 +104,8 @@ data-directory: /var/lib/millrace
 # Maximum number of partitions of a topic.
 #limits.max-partitions-per-topic: 10000
 
-# Maximum number of connections at the gRPC port, and also at the HTTP port. Further ones are closed at once.
+# Maximum number of connections at each port for clients: gRPC, HTTP, Kafka and AMQP. Further ones are closed
+# at once.
 #limits.connections: 10000
 
 # Maximum number of connections from one address at each of these ports. 0: no separate limit, because all
