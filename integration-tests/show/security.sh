@@ -3,7 +3,7 @@
 #
 #   integration-tests/show/security.sh               every point
 #   integration-tests/show/security.sh --only LIST   these points alone, such as 1,4
-#   integration-tests/show/security.sh --long        also what TLS costs, which takes another twelve minutes
+#   integration-tests/show/security.sh --long        also what TLS costs, which takes another quarter of an hour
 #
 # Point 6 needs Chromium, and 'npm ci' in integration-tests/clients/console. The brokers listen on loopback, on free ports.
 # Point 14 needs root: its brokers are in network namespaces, which it makes and removes.
