@@ -34,6 +34,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -201,7 +202,7 @@ final class BrokerRevocationTest {
                         .as("a user's certificate at port %d", port)
                         .isInstanceOfAny(SSLException.class, SocketException.class);
             }
-            assertThat(greet(new Socket("127.0.0.1", first.payloadPort()), hello))
+            assertThat(greet(new Socket(InetAddress.getLoopbackAddress(), first.payloadPort()), hello))
                     .as("plain text")
                     .isEmpty();
             assertThat(greet(connect(fourth, first.payloadPort()), hello))

@@ -4,6 +4,7 @@ import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.internal.v1.CommandList;
 import io.millrace.internal.v1.DeclareQueue;
 import io.millrace.internal.v1.DropQueue;
 import io.millrace.internal.v1.MetadataEntry;
@@ -26,16 +27,24 @@ public final class SharedChanges {
 
     /** @param calls runs calls that block, one at a time */
     public SharedChanges(MetadataShard metadata, Executor calls) {
-        this.commands =
-                new CommandQueue(entry -> CompletableFuture.completedFuture(results(metadata.shown(entry))), calls);
+        this.commands = new CommandQueue(
+                entry -> CompletableFuture.completedFuture(results(metadata.shown(asList(entry)))), calls);
+    }
+
+    /**
+     * The refusals of a list come with a version, so this broker shows the change that has caused them. The refusal of a
+     * single command would not wait for it.
+     */
+    private static MetadataEntry.Builder asList(MetadataEntry.Builder entry) {
+        return entry.hasList()
+                ? entry
+                : MetadataEntry.newBuilder().setList(CommandList.newBuilder().addCommands(entry));
     }
 
     private static List<CommandQueue.Result> results(MetadataChange change) {
-        return change.refusals().isEmpty()
-                ? List.of(new CommandQueue.Result(change, null))
-                : change.refusals().stream()
-                        .map(refusal -> new CommandQueue.Result(change, refusal.orElse(null)))
-                        .toList();
+        return change.refusals().stream()
+                .map(refusal -> new CommandQueue.Result(change, refusal.orElse(null)))
+                .toList();
     }
 
     /** Creates a topic with one partition and its only queue. Both can be used at once. */

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.RaiseFormats;
 import io.millrace.internal.v1.TakeProducerIds;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,6 +40,13 @@ final class MetadataReplicaTest {
     Path directory;
 
     private final MemoryPartitionIndex index = new MemoryPartitionIndex();
+    private final MetadataMachine machine = new MetadataMachine(index, new MetadataMachine.Events() {
+        @Override
+        public void changed(ClusterImage image) {}
+
+        @Override
+        public void leadershipChanged(Leadership leadership) {}
+    });
 
     /** The release before knows no lists. */
     @Test
@@ -53,24 +62,50 @@ final class MetadataReplicaTest {
                 .isEqualTo(3);
     }
 
+    /** Else a client that declares an existing queue would be told that there is none. */
+    @Test
+    void aSharedChangeIsRefusedOnlyWhenTheBrokerShowsTheCause() throws Exception {
+        MetadataView view = new MetadataView(() -> {});
+        ExecutorService calls = Executors.newSingleThreadExecutor();
+        Duration timeout = Duration.ofSeconds(20);
+        try (ShardLog files = files();
+                MetadataReplica replica = new MetadataReplica(
+                        LocalReplicatedLog.open(files, machine, 1, LocalReplicatedLog.Hook.NONE),
+                        machine,
+                        index,
+                        Time.system(),
+                        timeout)) {
+            replica.change(MetadataEntry.newBuilder()
+                    .setRaiseFormats(RaiseFormats.newBuilder().setFormats(Formats.SECOND)));
+            SharedChanges changes =
+                    new SharedChanges(MetadataShard.alone(view, replica, timeout, System::nanoTime), calls);
+
+            CompletableFuture<MetadataChange> refused = changes.ready(new UUID(1, 1));
+            await().until(() -> index.applied().raftIndex() == 2);
+            await().during(Duration.ofMillis(100)).until(() -> !refused.isDone());
+            view.offer(replica.image());
+
+            assertThat(refused).failsWithin(timeout).withThrowableThat().withCauseInstanceOf(FaultException.class);
+        } finally {
+            calls.shutdownNow();
+        }
+    }
+
+    private ShardLog files() {
+        return ShardLogs.open(
+                directory,
+                LogConfig.DEFAULT.withSizes(1 << 20, 64 << 10, 256 << 10),
+                DiskFiles.buffered(),
+                (what, cause) -> {
+                    throw new AssertionError(what, cause);
+                },
+                index.applied().logEnd());
+    }
+
     private void write(boolean areShared, int expectedAtOnce) throws Exception {
         ExecutorService callers = Executors.newFixedThreadPool(CHANGES);
-        MetadataMachine machine = new MetadataMachine(index, new MetadataMachine.Events() {
-            @Override
-            public void changed(ClusterImage image) {}
-
-            @Override
-            public void leadershipChanged(Leadership leadership) {}
-        });
         ManualTime time = new ManualTime();
-        try (ShardLog files = ShardLogs.open(
-                        directory,
-                        LogConfig.DEFAULT.withSizes(1 << 20, 64 << 10, 256 << 10),
-                        DiskFiles.buffered(),
-                        (what, cause) -> {
-                            throw new AssertionError(what, cause);
-                        },
-                        index.applied().logEnd());
+        try (ShardLog files = files();
                 SlowLog log = new SlowLog(LocalReplicatedLog.open(files, machine, 1, LocalReplicatedLog.Hook.NONE));
                 MetadataReplica replica =
                         new MetadataReplica(log, machine, index, Time.of(time, time), Duration.ofSeconds(20))) {
