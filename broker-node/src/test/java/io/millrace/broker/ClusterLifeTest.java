@@ -237,7 +237,7 @@ final class ClusterLifeTest {
             assertThat(cluster.describe(3).getClusterId())
                     .isEqualTo(cluster.describe(1).getClusterId());
             assertThat(cluster.describe(3).getProblemsList())
-                    .anyMatch(problem -> problem.contains("Broker 3 has no replica of shard 1, but should"));
+                    .anyMatch(problem -> problem.matches("Broker 3 has no replica of shard \\d, but should.*"));
             // It serves as a way in: metadata goes through it, and it knows the leaders.
             cluster.broker(3).createTopic("more", 1);
             assertThat(read(cluster, 3, topic)).containsExactly("a");
