@@ -42,7 +42,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -218,7 +217,6 @@ final class SecuringTest {
     }
 
     @Test
-    @Disabled("All three brokers stalled once after the seventh restart. The cause is unknown.")
     void aClusterUnderLoadBecomesSecuredAndOpensAgain() throws Exception {
         for (int id = 1; id <= 4; id++) {
             certificates.broker(directory.resolve("broker-" + id + "/tls"), id);

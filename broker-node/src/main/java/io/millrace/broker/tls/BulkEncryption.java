@@ -20,8 +20,17 @@ final class BulkEncryption {
     /** Returns the TLS handler of a connection. */
     static SslHandler handler(SslContext context, Channel connection) {
         SslHandler tls = context.newHandler(connection.alloc());
-        tls.setWrapDataSize(BYTES);
+        enableAfterHandshake(tls);
         return tls;
+    }
+
+    /** Netty's loop over the records of a buffer never ends if the engine waits for the handshake: it blocks the event loop. */
+    private static void enableAfterHandshake(SslHandler tls) {
+        tls.handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()) {
+                tls.setWrapDataSize(BYTES);
+            }
+        });
     }
 
     /** Returns a handler that adds one of gRPC, and configures the TLS handler that gRPC creates. */
@@ -36,7 +45,7 @@ final class BulkEncryption {
             public void channelRead(ChannelHandlerContext context, Object message) {
                 SslHandler tls = context.pipeline().get(SslHandler.class);
                 if (tls != null) {
-                    tls.setWrapDataSize(BYTES);
+                    enableAfterHandshake(tls);
                     context.pipeline().remove(this);
                 }
                 context.fireChannelRead(message);

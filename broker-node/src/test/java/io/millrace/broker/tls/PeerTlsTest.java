@@ -103,6 +103,15 @@ final class PeerTlsTest {
         assertThat(isTakenFor(1, caller, 2, callee)).isFalse();
     }
 
+    /** A leader sends the entries that a restarted broker lacks as soon as it has connected. */
+    @Test
+    void aLargeCallWaitsForTheHandshake() throws Exception {
+        PeerCalls callee = start(certified(2, "security=on").peers());
+        PeerCalls caller = start(certified(3, "security=on").peers());
+        assertThat(caller.call(2, HOST, callee.address().getPort(), 3, new byte[100_000]))
+                .succeedsWithin(Duration.ofSeconds(10));
+    }
+
     @Test
     void refusesABrokerThatAnswersForAnother() throws Exception {
         PeerCalls callee = start(certified(3).peers());
