@@ -1,5 +1,6 @@
 package io.millrace.amqp.core;
 
+import io.millrace.amqp.state.ExpectedBurst;
 import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.Effect;
@@ -33,20 +34,13 @@ import org.jspecify.annotations.Nullable;
  * have an answer; then the failed ones are sent again, in their order. Any thread adds messages; all
  * other state belongs to one event loop.
  *
- * <p>A publisher with a bounded number of unconfirmed messages sends the next ones when it has its confirms. So after
- * many confirms, a batch waits briefly for as many messages. Otherwise the first few would use up the batches in flight,
- * and the others would wait for a further log entry.
+ * <p>After many confirms, a batch waits briefly for as many messages: see {@link ExpectedBurst}.
  */
 final class BatchSender {
     /** A partition detects the repetition of this number of batches of a producer. */
     static final int MOST_IN_FLIGHT = 5;
 
     static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-    /** The number of confirmed messages from which a batch waits for as many new ones. */
-    static final int BURST = 16;
-
-    static final int BURST_WAIT_MILLIS = 4;
 
     private static final int PAUSE_MILLIS = 50;
     private static final int FULL_PAUSE_MILLIS = 500;
@@ -73,8 +67,7 @@ final class BatchSender {
     /** The next batch, which has its memory and is not sent yet. */
     private @Nullable Batch prepared;
 
-    /** The number of messages that were confirmed, and that no new ones have followed yet. */
-    private int expected;
+    private final ExpectedBurst burst = new ExpectedBurst();
 
     /** Ends the wait for the expected messages; null: no batch waits. */
     private @Nullable Future<?> burstTimeout;
@@ -185,7 +178,7 @@ final class BatchSender {
             bytes += next.bytes();
             some.add(next);
         }
-        expected = Math.max(0, expected - some.size());
+        burst.batched(some.size());
         int capacity = (int) bytes;
         memory.take(MemoryBudget.Lane.APPEND, capacity, loop, grant -> {
             BatchBuilder records = new BatchBuilder(capacity);
@@ -199,15 +192,15 @@ final class BatchSender {
 
     /** Returns whether the next batch waits for more messages. It then continues by itself. */
     private boolean awaitsBurst() {
-        boolean isIncomplete = expected >= BURST && waiting.size() < expected;
+        boolean isIncomplete = burst.isIncomplete(waiting.size(), nanos.getAsLong());
         if (isIncomplete && burstTimeout == null) {
             burstTimeout = loop.schedule(
                     () -> {
                         burstTimeout = null;
-                        expected = 0;
+                        burst.timedOut();
                         next();
                     },
-                    BURST_WAIT_MILLIS,
+                    ExpectedBurst.WAIT.toMillis(),
                     TimeUnit.MILLISECONDS);
         } else if (!isIncomplete && burstTimeout != null) {
             burstTimeout.cancel(false);
@@ -235,7 +228,7 @@ final class BatchSender {
         unanswered--;
         if (fault == null) {
             batch.isStored = true;
-            expected += batch.waiters.size();
+            burst.confirmed(batch.waiters.size(), nanos.getAsLong());
             for (Batch first = inFlight.peek(); first != null && first.isStored; first = inFlight.peek()) {
                 inFlight.remove();
             }

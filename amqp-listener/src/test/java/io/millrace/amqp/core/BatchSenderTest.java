@@ -3,6 +3,7 @@ package io.millrace.amqp.core;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.amqp.state.ExpectedBurst;
 import io.millrace.broker.core.MemoryBudget;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -167,11 +168,23 @@ final class BatchSenderTest {
         store(0);
         publish(20, 21);
 
-        socket.advanceTimeBy(BatchSender.BURST_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        socket.advanceTimeBy(ExpectedBurst.WAIT.toMillis(), TimeUnit.MILLISECONDS);
         socket.runPendingTasks();
         assertThat(partition.arriving).hasSize(1);
         publish(21, 22);
         assertThat(partition.arriving).as("the next one does not wait").hasSize(2);
+    }
+
+    @Test
+    void theFirstMessageAfterAPauseDoesNotWait() {
+        socket.freezeTime();
+        publish(0, 20);
+        store(0);
+
+        partition.nanos += ExpectedBurst.EXPIRY.toNanos();
+        publish(20, 21);
+
+        assertThat(partition.arriving).hasSize(1);
     }
 
     @Test
