@@ -6,8 +6,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.routing.Partitions;
-import io.millrace.broker.metadata.routing.Waiting;
-import io.millrace.error.ErrorCode;
+import io.millrace.broker.metadata.topic.TopicConfirmations.Created;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
@@ -36,8 +35,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates and deletes the partitions of queues that one command declared or deleted, in the shards that this broker
  * leads. Their commands share entries, so thousands of queues take a few entries. All commands are idempotent: a new
- * leader begins with every topic that is not complete. A queue is usable once its partition exists. The confirmation in
- * the metadata costs as much as the declare, so it is postponed while many queues are declared. {@link #changed} is for any thread; the rest runs on one thread.
+ * leader begins with every topic that is not complete. A queue is usable once its partition exists. {@link TopicConfirmations}
+ * then stores that in the metadata. {@link #changed} is for any thread; the rest runs on one thread.
  */
 public final class LedTopics {
     private static final Logger LOG = LoggerFactory.getLogger(LedTopics.class);
@@ -49,12 +48,6 @@ public final class LedTopics {
     private static final int MANY = 16;
 
     private static final long GATHER_MILLIS = 250;
-
-    /** Confirmations are postponed for 10 s at most, and all of them fit into the queue of metadata changes. */
-    private static final long CHECK_MILLIS = 500;
-
-    private static final int MOST_CHECKS = 20;
-    private static final int MOST_POSTPONED = 5_000;
 
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final long PAUSE_MILLIS = 1_000;
@@ -75,11 +68,7 @@ public final class LedTopics {
     /** The shards with commands in progress. */
     private final Set<Integer> busy = new LinkedHashSet<>();
 
-    private final Postponed<Created> unconfirmed = new Postponed<>(MOST_CHECKS, MOST_POSTPONED);
-    private boolean isChecking;
-
-    /** A topic whose partition exists, and has its queues. */
-    private record Created(Shard shard, Topic topic) {}
+    private final TopicConfirmations confirmations;
 
     /**
      * @param onCreated notified of topics whose partitions exist now; must not block
@@ -96,6 +85,8 @@ public final class LedTopics {
         this.onCreated = onCreated;
         this.thread = thread;
         this.nanos = nanos;
+        this.confirmations =
+                new TopicConfirmations(changes, id -> run(PAUSE_MILLIS, () -> reopen(id)), this::run, nanos);
     }
 
     /** Applies a change of leaders or metadata. Does not block. */
@@ -220,45 +211,16 @@ public final class LedTopics {
         }
         List<Created> some =
                 topics.stream().map(topic -> new Created(shard, topic)).toList();
-        confirm(topics.size() < MANY ? some : unconfirmed.add(some));
-        checkLater();
-    }
-
-    private void checkLater() {
-        if (!isChecking && !unconfirmed.isEmpty()) {
-            isChecking = true;
-            run(CHECK_MILLIS, () -> {
-                isChecking = false;
-                confirm(unconfirmed.check());
-                checkLater();
-            });
-        }
-    }
-
-    private void confirm(List<Created> some) {
-        for (Created one : some) {
-            var unused = changes.ready(one.topic().id())
-                    .thenApply(ready -> true)
-                    .exceptionallyCompose(failure -> unlessDeleted(one.shard(), one.topic(), failure))
-                    .exceptionally(failure -> {
-                        LOG.debug("{} is left for the next attempt", one.topic().resource(), failure);
-                        run(PAUSE_MILLIS, () -> reopen(one.topic().id()));
-                        return false;
-                    });
+        if (topics.size() < MANY) {
+            confirmations.confirm(some);
+        } else {
+            confirmations.postpone(some);
         }
     }
 
     private void reopen(UUID id) {
         addOpen(seen.get(id));
         changed();
-    }
-
-    /** Where a topic was deleted meanwhile, its shard may have deleted the partition before it was created. */
-    private CompletableFuture<Boolean> unlessDeleted(Shard shard, Topic topic, Throwable failure) {
-        return Waiting.faultOf(failure, topic.resource()).code() == ErrorCode.UNKNOWN_TOPIC
-                ? shard.execute(new ShardCommand.DropPartitions(topic.id()), nanos.getAsLong() + TIMEOUT_NANOS)
-                        .thenApply(result -> true)
-                : CompletableFuture.failedFuture(failure);
     }
 
     private CompletableFuture<Boolean> delete(Shard shard, UUID topic) {
