@@ -35,11 +35,11 @@ final class BadClientTest extends BrokerFixture {
     @AfterEach
     void theBrokerServesOthers() throws Exception {
         socket.close();
-        try (Connection connection = broker.clients().newConnection()) {
-            Channel channel = connection.createChannel();
-            channel.queueDeclare("others", true, false, false, null);
-            channel.basicPublish("", "others", null, "x".getBytes(UTF_8));
-            assertThat(channel.basicGet("others", true)).isNotNull();
+        try (Connection other = broker.clients().newConnection()) {
+            Channel served = other.createChannel();
+            served.queueDeclare("others", true, false, false, null);
+            served.basicPublish("", "others", null, "x".getBytes(UTF_8));
+            assertThat(served.basicGet("others", true)).isNotNull();
         }
     }
 

@@ -18,8 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,20 +26,6 @@ final class ConsumerLifeTest extends BrokerFixture {
     private static final int SECONDS = 30;
 
     private final BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
-    private Connection connection;
-    private Channel channel;
-
-    @BeforeEach
-    void connect() throws Exception {
-        connection = broker.clients().newConnection();
-        channel = connection.createChannel();
-        channel.confirmSelect();
-    }
-
-    @AfterEach
-    void disconnect() {
-        connection.abort();
-    }
 
     private void publish(String queue, int count, int bytes) throws Exception {
         for (int number = 0; number < count; number++) {

@@ -2,16 +2,13 @@ package io.millrace.amqp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.Return;
-import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,28 +21,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Exchanges, bindings, dead letters and limits, used by RabbitMQ's own Java client. */
 final class ExchangeTest extends BrokerFixture {
     private static final int SECONDS = 30;
-
-    private Connection connection;
-    private Channel channel;
-
-    @BeforeEach
-    void connect() throws Exception {
-        connection = broker.clients().newConnection();
-        channel = connection.createChannel();
-        channel.confirmSelect();
-    }
-
-    @AfterEach
-    void disconnect() {
-        connection.abort();
-    }
 
     private void publish(String exchange, String key, String body) throws Exception {
         publish(exchange, key, body, new AMQP.BasicProperties());
@@ -167,22 +147,6 @@ final class ExchangeTest extends BrokerFixture {
         channel.exchangeDelete("errors");
         channel.queueUnbind("used", "errors", "");
         assertThat(connection.isOpen()).isTrue();
-    }
-
-    private interface Call {
-        void run() throws IOException;
-    }
-
-    private void assertCloses(int code, String text, Call call) throws IOException {
-        assertThatThrownBy(call::run).satisfies(failure -> {
-            Throwable cause = failure instanceof ShutdownSignalException ? failure : failure.getCause();
-            AMQP.Channel.Close close =
-                    (AMQP.Channel.Close) ((ShutdownSignalException) Objects.requireNonNull(cause)).getReason();
-            assertThat(close.getReplyText()).isEqualTo(text);
-            assertThat(close.getReplyCode()).isEqualTo(code);
-        });
-        channel = connection.createChannel();
-        channel.confirmSelect();
     }
 
     // ---- dead letters

@@ -11,7 +11,6 @@ import com.rabbitmq.client.DeliverCallback;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.Return;
-import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,26 +20,16 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** RabbitMQ's own Java client, against a broker. */
 final class JavaClientTest extends BrokerFixture {
     private static final int SECONDS = 30;
 
-    private Connection connection;
-    private Channel channel;
-
-    @BeforeEach
-    void connect() throws Exception {
-        connection = broker.clients().newConnection();
-        channel = connection.createChannel();
-    }
-
-    @AfterEach
-    void disconnect() {
-        connection.abort();
+    /** Tests select confirms themselves. */
+    @Override
+    Channel newChannel() throws IOException {
+        return connection.createChannel();
     }
 
     private void publish(String queue, String... bodies) throws IOException {
@@ -181,21 +170,6 @@ final class JavaClientTest extends BrokerFixture {
             channel.queueDeclarePassive("errors");
         });
         assertThat(connection.isOpen()).isTrue();
-    }
-
-    private interface Call {
-        void run() throws IOException;
-    }
-
-    private void assertCloses(int code, String text, Call call) throws IOException {
-        assertThatThrownBy(call::run).satisfies(failure -> {
-            Throwable cause = failure instanceof ShutdownSignalException ? failure : failure.getCause();
-            AMQP.Channel.Close close =
-                    (AMQP.Channel.Close) ((ShutdownSignalException) Objects.requireNonNull(cause)).getReason();
-            assertThat(close.getReplyText()).isEqualTo(text);
-            assertThat(close.getReplyCode()).isEqualTo(code);
-        });
-        channel = connection.createChannel();
     }
 
     @Test

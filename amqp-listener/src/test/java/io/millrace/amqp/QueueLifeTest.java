@@ -17,29 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** When queues and their messages end, on one broker. */
 @Timeout(60)
 final class QueueLifeTest extends BrokerFixture {
-    private Connection connection;
-    private Channel channel;
-
-    @BeforeEach
-    void connect() throws Exception {
-        connection = broker.clients().newConnection();
-        channel = connection.createChannel();
-        channel.confirmSelect();
-    }
-
-    @AfterEach
-    void close() throws IOException {
-        connection.close();
-    }
-
     private void publish(String queue, AMQP.BasicProperties.Builder properties, int count) throws Exception {
         for (int i = 0; i < count; i++) {
             channel.basicPublish("", queue, properties.build(), new byte[1]);

@@ -80,18 +80,19 @@ final class RunningGroup {
 
     /** @param event receives the number of the request */
     CompletableFuture<Action.Joined> join(Function<Long, List<Action>> event) {
-        long request = ++requests;
-        CompletableFuture<Action.Joined> answer = new CompletableFuture<>();
-        joins.put(request, answer);
-        perform(event.apply(request));
-        return answer;
+        return request(joins, event);
     }
 
     /** @param event receives the number of the request */
     CompletableFuture<Action.Synced> sync(Function<Long, List<Action>> event) {
+        return request(syncs, event);
+    }
+
+    private <T> CompletableFuture<T> request(
+            Map<Long, CompletableFuture<T>> unanswered, Function<Long, List<Action>> event) {
         long request = ++requests;
-        CompletableFuture<Action.Synced> answer = new CompletableFuture<>();
-        syncs.put(request, answer);
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        unanswered.put(request, answer);
         perform(event.apply(request));
         return answer;
     }
