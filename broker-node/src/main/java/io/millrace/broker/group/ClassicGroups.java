@@ -25,7 +25,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -197,46 +196,6 @@ public record ClassicGroups(
      *     METADATA_TOO_LARGE, UNKNOWN_PARTITION, or those of a write
      */
     public void store(
-            Opened group, int shard, long generation, List<ShardCommand.StoredPosition> wanted, long deadlineNanos) {
-        List<PartitionId> dropped = wanted.stream()
-                .filter(one -> one.position() < 0)
-                .map(ShardCommand.StoredPosition::partition)
-                .toList();
-        if (!dropped.isEmpty()) {
-            checkGeneration(group, shard, generation, Set.copyOf(dropped), deadlineNanos);
-        }
-        set(
-                group,
-                shard,
-                generation,
-                wanted.stream().filter(one -> one.position() >= 0).toList(),
-                deadlineNanos);
-        for (int from = 0; from < dropped.size(); from += POSITIONS_AT_ONCE) {
-            List<PartitionId> some = dropped.subList(from, Math.min(dropped.size(), from + POSITIONS_AT_ONCE));
-            execute(group, shard, new ShardCommand.DropPositions(group.id(), some), deadlineNanos);
-        }
-    }
-
-    /**
-     * Refuses to delete positions with a higher owner epoch, because DropPositions has no generation. The check is not
-     * atomic with the deletion: a reset between the two is deleted too.
-     */
-    private void checkGeneration(
-            Opened group, int shard, long generation, Set<PartitionId> dropped, long deadlineNanos) {
-        for (PositionStanding one : positions.all(shard, group.id(), deadlineNanos)) {
-            if (one.ownerEpoch() > generation && dropped.contains(one.partition())) {
-                throw Fault.of(
-                                ErrorCode.FENCED,
-                                "group/" + group.name(),
-                                "The position was not deleted, because it belongs to owner epoch " + one.ownerEpoch()
-                                        + ". Join the group again.",
-                                new Fault.Owner(one.ownerEpoch(), CommandResult.show(one.owner())))
-                        .asException();
-            }
-        }
-    }
-
-    private void set(
             Opened group, int shard, long generation, List<ShardCommand.StoredPosition> stored, long deadlineNanos) {
         for (int from = 0; from < stored.size(); from += POSITIONS_AT_ONCE) {
             List<ShardCommand.StoredPosition> some =

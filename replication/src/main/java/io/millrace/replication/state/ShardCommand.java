@@ -137,6 +137,7 @@ public sealed interface ShardCommand {
     /**
      * A position to be stored.
      *
+     * @param position negative: the position is deleted
      * @param leaderEpoch of the last record before the position; -1: not known
      * @param metadata at most {@link Position#MAX_METADATA_BYTES} in UTF-8
      */

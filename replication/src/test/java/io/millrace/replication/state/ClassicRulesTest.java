@@ -70,12 +70,32 @@ class ClassicRulesTest {
         store(4, at(SECOND, 5));
         assertRefused(store(3, at(FIRST, 1), at(SECOND, 1)), ErrorCode.FENCED);
         assertRefused(store(4, at(FIRST, 1), at(Histories.partition(9), 1)), ErrorCode.UNKNOWN_PARTITION);
-        assertRefused(store(4, at(FIRST, -1)), ErrorCode.INVALID_POSITION);
         assertRefused(
                 store(4, new StoredPosition(FIRST, 1, 3, "x".repeat(Position.MAX_METADATA_BYTES + 1))),
                 ErrorCode.METADATA_TOO_LARGE);
         assertThat(PositionRow.partitionsOf(rows, GROUP)).hasSize(1);
         assertThat(position(1).offset()).isEqualTo(5);
+    }
+
+    @Test
+    void aNegativePositionDeletesThePosition() {
+        store(4, at(FIRST, 9));
+        assertThat(store(4, at(FIRST, -1), at(SECOND, 1))).isEqualTo(new CommandResult.PositionsStored());
+        assertThat(PositionRow.get(rows, Histories.get(rows, 0).handle(), GROUP))
+                .isNull();
+        assertThat(PositionRow.partitionsOf(rows, GROUP)).hasSize(1);
+        assertThat(store(4, at(FIRST, -2))).as("without a row").isEqualTo(new CommandResult.PositionsStored());
+    }
+
+    @Test
+    void aDeletionThatIsAppliedAfterAResetIsFenced() {
+        store(4, at(FIRST, 9), at(SECOND, 9));
+        execute(new ShardCommand.SetPosition(Histories.get(rows, 0).handle(), GROUP, 5, 0));
+
+        assertRefused(store(4, at(SECOND, -1), at(FIRST, -1)), ErrorCode.FENCED);
+
+        assertThat(position(0).origin()).isEqualTo(Position.Origin.RESET);
+        assertThat(position(1).offset()).isEqualTo(9);
     }
 
     @Test

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <li>by a commit under its owner's epoch, which never moves it back;
  * <li>by a claim under a higher epoch, or a repeated claim by the same member;
  * <li>by a reset under a higher epoch;
- * <li>by a coordinator of Kafka's classic protocol, forward or back, unless its generation is below the epoch.
+ * <li>by a coordinator of Kafka's classic protocol, forward, back or by deletion, unless its generation is below the
+ *     epoch.
  * </ul>
  *
  * <p>A position without a row cannot be claimed.
@@ -167,11 +168,7 @@ public final class PositionCommands {
             Partition partition = PartitionRow.find(rows, one.partition());
             Refused refused = partition == null
                     ? unknownPartition(one.partition())
-                    : refusal(
-                            command.generation(),
-                            one,
-                            PositionRow.get(rows, partition.handle(), command.group()),
-                            partition);
+                    : refusal(command.generation(), one, PositionRow.get(rows, partition.handle(), command.group()));
             if (partition == null || refused != null) {
                 return refused == null ? unknownPartition(one.partition()) : refused;
             }
@@ -179,6 +176,10 @@ public final class PositionCommands {
         }
         for (int i = 0; i < handles.size(); i++) {
             StoredPosition one = command.positions().get(i);
+            if (one.position() < 0) {
+                PositionRow.delete(rows, handles.get(i), command.group());
+                continue;
+            }
             Position stored = new Position(
                     one.position(),
                     command.generation(),
@@ -192,15 +193,8 @@ public final class PositionCommands {
         return new PositionsStored();
     }
 
-    private static @Nullable Refused refusal(
-            long generation, StoredPosition wanted, @Nullable Position known, Partition partition) {
-        if (known != null && known.ownerEpoch() > generation) {
-            return fenced(known);
-        }
-        if (wanted.position() < 0) {
-            return outside(partition, wanted.position());
-        }
-        return tooLarge(wanted.metadata());
+    private static @Nullable Refused refusal(long generation, StoredPosition wanted, @Nullable Position known) {
+        return known != null && known.ownerEpoch() > generation ? fenced(known) : tooLarge(wanted.metadata());
     }
 
     static CommandResult drop(DropPositions command, Rows rows) {

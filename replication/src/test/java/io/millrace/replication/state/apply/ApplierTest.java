@@ -279,7 +279,7 @@ class ApplierTest {
                 new ShardCommand.StorePositions(
                         group,
                         random.nextInt(4),
-                        List.of(new ShardCommand.StoredPosition(partition, random.nextInt(9), 1, "n")));
+                        List.of(new ShardCommand.StoredPosition(partition, random.nextInt(-1, 9), 1, "n")));
             case 9 -> new ShardCommand.DropPositions(group, List.of(partition));
             default ->
                 new ShardCommand.ExpireProducers(
