@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Full-speed produce beside consumers that ask for everything and take nothing, on a broker with a heap of 256 MiB: it stays up, refuses nothing that it
  * acknowledged, and its memory is flat. {@code -Dmillrace.seconds} chooses how long.
+ *
+ * <p>The heap is resident from the start: otherwise garbage that awaits a full collection would count as growth. The
+ * records are several times the size of the heap, so a broker that kept them would run out of memory.
  */
 class BoundedMemoryIT {
     private static final Duration LOAD = Duration.ofSeconds(Integer.getInteger("millrace.seconds", 10));
@@ -38,7 +42,10 @@ class BoundedMemoryIT {
     @Test
     void memoryIsFlatBesideStalledConsumers(@TempDir Path directory) throws Exception {
         List<ManagedChannel> channels = new ArrayList<>();
-        try (ForkedBroker broker = ForkedBroker.in(directory).heap("256m").start()) {
+        try (ForkedBroker broker = ForkedBroker.in(directory)
+                .heap("256m")
+                .environment(Map.of("MILLRACE_JAVA_OPTS", "-XX:+AlwaysPreTouch"))
+                .start()) {
             try (MillraceClient client = Millrace.connect(broker.bootstrap())) {
                 client.admin().createTopic(NewTopic.of("flood", 6));
                 for (int i = 0; i < STALLED_CONSUMERS; i++) {
