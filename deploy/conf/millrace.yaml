@@ -187,8 +187,8 @@ data-directory: /var/lib/millrace
 # Time that an empty group of Kafka clients waits for further members before its first assignment.
 #kafka.group-initial-delay: 200ms
 
-# Port of the loopback interface for clients of RabbitMQ (AMQP 0-9-1). 0: any free port. -1: none. auto: 5672,
-# or none if that is in use, if listen.port is 0, or with security: on.
+# Port for clients of RabbitMQ (AMQP 0-9-1): on listen.host with security: on, otherwise on loopback. 0: any
+# free port. -1: none. auto: 5672, or none if that is in use, if listen.port is 0, or with security: on.
 #amqp.port: auto
 
 # auto: a new broker that other machines reach is secured; an existing one stays as it is, and a new member of

@@ -356,7 +356,7 @@ public final class Settings {
             -1,
             65_535,
             AUTO,
-            "Port of the loopback interface for clients of RabbitMQ (AMQP 0-9-1). 0: any free port. -1: none. auto:"
+            "Port for clients of RabbitMQ (AMQP 0-9-1): on listen.host with security: on, otherwise on loopback. 0: any free port. -1: none. auto:"
                     + " 5672, or none if that is in use, if listen.port is 0, or with security: on.");
     public static final Setting<Duration> STOP_GRACE = Setting.duration(
             "stop.grace",
