@@ -1,16 +1,14 @@
 package io.millrace.broker.metadata.image;
 
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map that consists of many small maps, the pieces. They are the leaves of a tree of fixed depth, by the
+ * An immutable map that consists of many small arrays of entries, the pieces. They are the leaves of a tree of fixed depth, by the
  * hash of their keys. A changed copy shares everything but one path with the original. So a change copies little, and a
  * comparison skips what is shared.
  */
@@ -26,6 +24,8 @@ final class PieceMap<K, V> {
 
     private final int size;
 
+    private record Entry(int hash, Object key, Object value) {}
+
     private PieceMap(Object root, int size) {
         this.root = root;
         this.size = size;
@@ -38,35 +38,42 @@ final class PieceMap<K, V> {
 
     private static Object emptyNode(int depth) {
         if (depth == 0) {
-            return Map.of();
+            return new Entry[0];
         }
         Object[] children = new Object[CHILDREN];
         Arrays.fill(children, emptyNode(depth - 1));
         return children;
     }
 
-    /** Returns the number of the child that leads to a key. */
-    private static int child(Object key, int depth) {
-        int hash = key.hashCode();
+    /** Returns the number of the child that leads to a key with this hash. */
+    private static int child(int hash, int depth) {
         return ((hash ^ (hash >>> 16)) >>> (BITS * (depth - 1))) & (CHILDREN - 1);
     }
 
-    @SuppressWarnings("unchecked") // only this class creates nodes
-    private Map<K, V> piece(Object leaf) {
-        return (Map<K, V>) leaf;
-    }
-
-    private Map<K, V> pieceOf(K key) {
+    private Entry[] piece(int hash) {
         Object node = root;
         for (int depth = DEPTH; depth > 0; depth--) {
-            node = ((Object[]) node)[child(key, depth)];
+            node = ((Object[]) node)[child(hash, depth)];
         }
-        return piece(node);
+        return (Entry[]) node;
     }
 
+    /** Returns the length of the piece if it lacks the key. */
+    private static int indexOf(Entry[] piece, int hash, Object key) {
+        int index = 0;
+        while (index < piece.length && !(piece[index].hash == hash && key.equals(piece[index].key))) {
+            index++;
+        }
+        return index;
+    }
+
+    @SuppressWarnings("unchecked") // only this class creates entries
     @Nullable
     V get(K key) {
-        return pieceOf(key).get(key);
+        int hash = key.hashCode();
+        Entry[] piece = piece(hash);
+        int index = indexOf(piece, hash, key);
+        return index == piece.length ? null : (V) piece[index].value;
     }
 
     int size() {
@@ -79,35 +86,49 @@ final class PieceMap<K, V> {
         return values.build();
     }
 
+    @SuppressWarnings("unchecked") // only this class creates entries
     private void addValues(Object node, int depth, Stream.Builder<V> values) {
-        if (depth > 0) {
-            for (Object child : (Object[]) node) {
+        for (Object child : (Object[]) node) {
+            if (depth > 0) {
                 addValues(child, depth - 1, values);
+            } else {
+                values.add((V) ((Entry) child).value);
             }
-        } else if (!piece(node).isEmpty()) {
-            piece(node).values().forEach(values);
         }
     }
 
     PieceMap<K, V> with(K key, V value) {
-        Map<K, V> next = new HashMap<>(pieceOf(key));
-        int more = next.put(key, value) == null ? 1 : 0;
-        return new PieceMap<>(replaced(root, DEPTH, key, Map.copyOf(next)), size + more);
+        int hash = key.hashCode();
+        Entry[] piece = piece(hash);
+        int index = indexOf(piece, hash, key);
+        Entry[] next = new Entry[Math.max(piece.length, index + 1)];
+        System.arraycopy(piece, 0, next, 0, piece.length);
+        next[index] = new Entry(hash, key, value);
+        return new PieceMap<>(replaced(root, DEPTH, hash, next), size + next.length - piece.length);
     }
 
     PieceMap<K, V> without(K key) {
-        Map<K, V> next = new HashMap<>(pieceOf(key));
-        return next.remove(key) == null ? this : new PieceMap<>(replaced(root, DEPTH, key, Map.copyOf(next)), size - 1);
+        int hash = key.hashCode();
+        Entry[] piece = piece(hash);
+        int index = indexOf(piece, hash, key);
+        if (index == piece.length) {
+            return this;
+        }
+        Entry[] next = Arrays.copyOf(piece, piece.length - 1);
+        if (index < next.length) {
+            next[index] = piece[next.length]; // the other entries keep their places, which makes comparisons fast
+        }
+        return new PieceMap<>(replaced(root, DEPTH, hash, next), size - 1);
     }
 
-    private static Object replaced(Object node, int depth, Object key, Object piece) {
+    private static Object replaced(Object node, int depth, int hash, Entry[] piece) {
         if (depth == 0) {
             return piece;
         }
         Object[] children = new Object[CHILDREN];
         System.arraycopy(node, 0, children, 0, CHILDREN);
-        int child = child(key, depth);
-        children[child] = replaced(children[child], depth - 1, key, piece);
+        int child = child(hash, depth);
+        children[child] = replaced(children[child], depth - 1, hash, piece);
         return children;
     }
 
@@ -123,7 +144,8 @@ final class PieceMap<K, V> {
             return;
         }
         if (depth == 0) {
-            addDiffering(piece(mine), piece(others), differing);
+            addUnmatched((Entry[]) mine, (Entry[]) others, true, differing);
+            addUnmatched((Entry[]) others, (Entry[]) mine, false, differing);
             return;
         }
         for (int i = 0; i < CHILDREN; i++) {
@@ -131,28 +153,32 @@ final class PieceMap<K, V> {
         }
     }
 
-    private void addDiffering(Map<K, V> mine, Map<K, V> others, Set<K> differing) {
-        int common = 0;
-        for (Map.Entry<K, V> entry : mine.entrySet()) {
-            V value = others.get(entry.getKey());
-            common += value == null ? 0 : 1;
-            if (!Objects.equals(entry.getValue(), value)) {
-                differing.add(entry.getKey());
+    /** Adds the keys of a piece that the other one lacks, and on request those with another value there. */
+    @SuppressWarnings({"unchecked", "ReferenceEquality"}) // an unchanged entry is the same object
+    private void addUnmatched(Entry[] piece, Entry[] other, boolean comparesValues, Set<K> differing) {
+        for (int i = 0; i < piece.length; i++) {
+            Entry entry = piece[i];
+            if (i < other.length && other[i] == entry) {
+                continue;
             }
-        }
-        if (common < others.size()) {
-            others.keySet().stream().filter(key -> !mine.containsKey(key)).forEach(differing::add);
+            int match = indexOf(other, entry.hash, entry.key);
+            if (match == other.length || (comparesValues && !Objects.equals(entry.value, other[match].value))) {
+                differing.add((K) entry.key);
+            }
         }
     }
 
     @Override
+    @SuppressWarnings("unchecked") // keys and values are compared as objects
     public boolean equals(@Nullable Object other) {
-        return other instanceof PieceMap<?, ?> map && Objects.deepEquals(root, map.root);
+        return other instanceof PieceMap<?, ?> map
+                && size == map.size
+                && differingFrom((PieceMap<K, V>) map).isEmpty();
     }
 
     @Override
     public int hashCode() {
-        return Arrays.deepHashCode((Object[]) root);
+        return values().mapToInt(Object::hashCode).sum();
     }
 
     @Override

@@ -17,6 +17,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,19 +39,22 @@ final class CommandQueue {
     /** An entry with this number of commands is a burst. */
     private static final int BURST = 8;
 
-    /** Maximum wait for the next burst. */
-    private static final long BURST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    /** Maximum wait for the next burst, from the answers to the last one. */
+    private static final long BURST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
     /** The room that a command takes in an entry beside its own bytes. */
     private static final int COMMAND_OVERHEAD = 8;
 
     private final Log log;
     private final Executor executor;
+    private final LongSupplier nanos;
     private final Queue<Waiting> waiting = new ArrayBlockingQueue<>(MOST_WAITING);
     private final AtomicBoolean isWriting = new AtomicBoolean();
 
     /** The number of commands that ends the wait for the next burst; 0: none is expected. */
     private volatile int expected;
+
+    private volatile long burstDueNanos;
 
     private final Semaphore burstArrived = new Semaphore(0);
 
@@ -69,7 +73,8 @@ final class CommandQueue {
 
     private record Waiting(MetadataEntry command, CompletableFuture<MetadataChange> change) {}
 
-    CommandQueue(Log log, Executor executor) {
+    CommandQueue(Log log, Executor executor, LongSupplier nanos) {
+        this.nanos = nanos;
         this.log = log;
         this.executor = executor;
     }
@@ -146,6 +151,7 @@ final class CommandQueue {
             entry = CompletableFuture.failedFuture(e);
         }
         var unused = entry.whenComplete((results, failure) -> {
+            burstDueNanos = nanos.getAsLong() + BURST_WAIT_NANOS;
             expected = some.size() < BURST ? 0 : Math.min(MOST_IN_ENTRY, waiting.size() + some.size() * 7 / 8);
             written();
             for (int i = 0; i < some.size(); i++) {
@@ -158,7 +164,7 @@ final class CommandQueue {
         burstArrived.drainPermits();
         try {
             if (waiting.size() < expected) {
-                var unused = burstArrived.tryAcquire(BURST_WAIT_NANOS, TimeUnit.NANOSECONDS);
+                var unused = burstArrived.tryAcquire(burstDueNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // the broker stops: the entry fails, or is the last one

@@ -75,7 +75,9 @@ public final class MetadataReplica implements AutoCloseable {
         });
         proposer.allowCoreThreadTimeOut(true);
         this.commands = new CommandQueue(
-                entry -> propose(entry, (image, any) -> null).thenApply(MetadataReplica::results), proposer);
+                entry -> propose(entry, (image, any) -> null).thenApply(MetadataReplica::results),
+                proposer,
+                time::nanos);
     }
 
     public ClusterImage image() {

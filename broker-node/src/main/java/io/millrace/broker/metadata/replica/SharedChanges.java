@@ -28,7 +28,9 @@ public final class SharedChanges {
     /** @param calls runs calls that block, one at a time */
     public SharedChanges(MetadataShard metadata, Executor calls) {
         this.commands = new CommandQueue(
-                entry -> CompletableFuture.completedFuture(results(metadata.shown(asList(entry)))), calls);
+                entry -> CompletableFuture.completedFuture(results(metadata.shown(asList(entry)))),
+                calls,
+                metadata.nanos());
     }
 
     /**

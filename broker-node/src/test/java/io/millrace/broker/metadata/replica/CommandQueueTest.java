@@ -23,7 +23,8 @@ class CommandQueueTest {
                 return CompletableFuture.completedFuture(
                         Collections.nCopies(size, new CommandQueue.Result(new MetadataChange(1, -1), null)));
             },
-            Runnable::run);
+            Runnable::run,
+            System::nanoTime);
 
     private static List<MetadataEntry> commands(int count) {
         return IntStream.range(0, count)
