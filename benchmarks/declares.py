@@ -2,12 +2,12 @@
 """Measures what AMQP queues cost: declares a second, heap for each idle queue, and the processor time of idle queues.
 
 Starts brokers of this checkout with default settings, one and then three, on free ports of the loopback interface. Each figure is
-the difference to the same brokers before they had queues. Heap is that of reachable objects, for each broker.
+the difference to the same brokers before they had these queues. Heap is that of reachable objects, for each broker.
 """
 import argparse
-import asyncio
 import os
 import re
+import selectors
 import socket
 import struct
 import subprocess
@@ -20,7 +20,7 @@ HOME = Path(__file__).resolve().parent.parent
 HZ = os.sysconf("SC_CLK_TCK")
 AIMS = {"declares a second": 2_000, "bytes of heap for a queue": 2_048, "% of a core while idle": 5}
 
-METHOD, FRAME_END = 1, 0xCE
+METHOD, FRAME_END = 1, b"\xce"
 START, START_OK, TUNE, TUNE_OK, OPEN, OPEN_OK = (10, 10), (10, 11), (10, 30), (10, 31), (10, 40), (10, 41)
 CHANNEL_OPEN, CHANNEL_OPEN_OK, DECLARE, DECLARE_OK = (20, 10), (20, 11), (50, 10), (50, 11)
 
@@ -35,57 +35,62 @@ def long(data: bytes) -> bytes:
 
 
 class Client:
-    """A connection with one channel, which declares one queue after the other."""
+    """A connection with one channel, which declares one queue after the other. It shares the processors with the brokers."""
 
     def __init__(self, port: int) -> None:
-        self.port = port
-
-    async def connect(self) -> None:
-        self.reader, self.writer = await asyncio.open_connection("127.0.0.1", self.port)
-        self.writer.write(b"AMQP\x00\x00\x09\x01")
-        await self.receive(START)
+        self.socket = socket.create_connection(("127.0.0.1", port))
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.reader = self.socket.makefile("rb")
+        self.socket.sendall(b"AMQP\x00\x00\x09\x01")
+        self.receive(START)
         self.send(0, START_OK, long(b"") + short("PLAIN") + long(b"\x00guest\x00guest") + short("en_US"))
-        limits = await self.receive(TUNE)
+        limits = self.receive(TUNE)
         self.send(0, TUNE_OK, limits[:6] + struct.pack(">H", 0))
         self.send(0, OPEN, short("/") + b"\x00\x00")
-        await self.receive(OPEN_OK)
+        self.receive(OPEN_OK)
         self.send(1, CHANNEL_OPEN, short(""))
-        await self.receive(CHANNEL_OPEN_OK)
+        self.receive(CHANNEL_OPEN_OK)
 
     def send(self, channel: int, method: tuple[int, int], arguments: bytes) -> None:
-        payload = struct.pack(">HH", *method) + arguments
-        self.writer.write(struct.pack(">BHI", METHOD, channel, len(payload)) + payload + bytes([FRAME_END]))
+        self.socket.sendall(struct.pack(">BHIHH", METHOD, channel, 4 + len(arguments), *method) + arguments + FRAME_END)
 
-    async def receive(self, wanted: tuple[int, int]) -> bytes:
-        while True:
-            kind, _, length = struct.unpack(">BHI", await self.reader.readexactly(7))
-            payload = (await self.reader.readexactly(length + 1))[:-1]
-            if kind == METHOD:
-                method = struct.unpack(">HH", payload[:4])
-                if method != wanted:
-                    raise RuntimeError(f"the broker answered {method} instead of {wanted}: {payload[4:]!r}")
-                return payload[4:]
+    def receive(self, wanted: tuple[int, int]) -> bytes:
+        _, _, length, *method = struct.unpack(">BHIHH", self.reader.read(11))
+        arguments = self.reader.read(length - 3)[:-1]
+        if tuple(method) != wanted:
+            raise RuntimeError(f"the broker answered {method} instead of {wanted}: {arguments!r}")
+        return arguments
 
-    async def declare(self, queue: str) -> None:
+    def declare(self, queue: str) -> None:
         self.send(1, DECLARE, b"\x00\x00" + short(queue) + b"\x02" + long(b""))  # durable
-        await self.receive(DECLARE_OK)
+
+    def close(self) -> None:
+        self.reader.close()
+        self.socket.close()
 
 
-async def declare(ports: list[int], queues: int, connections: int, prefix: str) -> float:
+def declare(ports: list[int], queues: int, connections: int, prefix: str) -> float:
     """Declares the queues, and returns how many a second."""
-    clients = [Client(ports[i % len(ports)]) for i in range(connections)]
-    await asyncio.gather(*(client.connect() for client in clients))
-    names = iter(range(queues))
-
-    async def work(client: Client) -> None:
-        for name in names:
-            await client.declare(f"{prefix}-{name}")
-
-    begun = time.monotonic()
-    await asyncio.gather(*(work(client) for client in clients))
-    seconds = time.monotonic() - begun
+    clients = [Client(ports[i % len(ports)]) for i in range(min(queues, connections))]
+    names = (f"{prefix}-{number}" for number in range(queues))
+    with selectors.DefaultSelector() as answers:
+        begun = time.monotonic()
+        for client in clients:
+            answers.register(client.socket, selectors.EVENT_READ, client)
+            client.declare(next(names))
+        while answers.get_map():
+            ready = answers.select(60)
+            if not ready:
+                raise RuntimeError("the brokers have answered no declare for a minute")
+            for key, _ in ready:
+                key.data.receive(DECLARE_OK)
+                if name := next(names, None):
+                    key.data.declare(name)
+                else:
+                    answers.unregister(key.fileobj)
+        seconds = time.monotonic() - begun
     for client in clients:
-        client.writer.close()
+        client.close()
     return queues / seconds
 
 
@@ -164,11 +169,12 @@ def measure(count: int, options: argparse.Namespace) -> dict[str, float]:
         try:
             brokers.await_ready()
             # A fresh JVM interprets its first calls, and they load classes.
-            asyncio.run(declare(brokers.ports, options.warm_up, len(brokers.ports), "warm-up"))
+            cold = declare(brokers.ports, options.warm_up, options.connections, "warm-up")
+            print(f"{count} broker(s): the first {options.warm_up:,} queues after the start, while the JVMs compile: {cold:,.0f} a second")
             time.sleep(options.settle)
             cores, heap = brokers.idle_cores(options.idle), brokers.heap()
             cpu = brokers.cpu_seconds()
-            rate = asyncio.run(declare(brokers.ports, options.queues, options.connections, "queue"))
+            rate = declare(brokers.ports, options.queues, options.connections, "queue")
             cpu = brokers.cpu_seconds() - cpu
             time.sleep(options.settle)
             more = brokers.idle_cores(options.idle) - cores
@@ -184,7 +190,7 @@ def main() -> int:
     parser.add_argument("--queues", type=int, default=10_000)
     parser.add_argument("--connections", type=int, default=100)
     parser.add_argument("--brokers", default="1,3", help="sizes of the clusters, with commas (default: %(default)s)")
-    parser.add_argument("--warm-up", type=int, default=200, help="queues that are declared before the measurement")
+    parser.add_argument("--warm-up", type=int, default=5_000, help="queues that are declared before the measurement (default: %(default)s)")
     parser.add_argument("--heap", default="512m", help="of each broker (default: %(default)s)")
     parser.add_argument("--settle", type=float, default=20, help="seconds before idle brokers are measured")
     parser.add_argument("--idle", type=float, default=20, help="seconds for which idle brokers are measured")

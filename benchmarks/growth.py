@@ -38,15 +38,17 @@ def installation():
 class Cluster:
     """Brokers of the duels' scripts, whose processor time is written down five times a second."""
 
-    def __init__(self, brokers, home, tls=False):
-        self.home, self.brokers = home, brokers
-        self.environment = {**os.environ, "MR_BENCH_HOME": home, "NODES": str(brokers), "TLS": str(int(tls))}
+    def __init__(self, brokers, home, tls=False, number=0):
+        """Clusters with different numbers can run at the same time."""
+        self.home, self.name = home, f"millrace{number or ''}"
+        self.bootstrap = ",".join(f"127.0.0.1:{17070 + 10 * number + i}" for i in range(1, brokers + 1))
+        self.environment = {**os.environ, "MR_BENCH_HOME": home, "NODES": str(brokers), "TLS": str(int(tls)), "CLUSTER": str(number or "")}
         self.options = ["--ca", f"{home}/certs/ca.pem"] if tls else []
         self.times, self.cpu, self.ended = [], [], threading.Event()
 
     def __enter__(self):
         subprocess.run([f"{HERE}/millrace/up.sh"], env=self.environment, check=True, stdin=subprocess.DEVNULL)
-        self.pids = [int(open(path).read()) for path in glob.glob(f"{self.home}/run/millrace/node*.pid")]
+        self.pids = [int(open(path).read()) for path in glob.glob(f"{self.home}/run/{self.name}/node*.pid")]
         self.watcher = threading.Thread(target=self.watch, daemon=True)
         self.watcher.start()
         return self
@@ -65,8 +67,7 @@ class Cluster:
 
     def command(self, *words: object) -> str:
         """Runs a command of `millrace` against the cluster, and returns its output."""
-        bootstrap = ",".join(f"127.0.0.1:{17070 + i}" for i in range(1, self.brokers + 1))
-        run = subprocess.run([f"{self.home}/dist/millrace/millrace", *map(str, words), "-b", bootstrap, *self.options],
+        run = subprocess.run([f"{self.home}/dist/millrace/millrace", *map(str, words), "-b", self.bootstrap, *self.options],
                              stdin=subprocess.DEVNULL, capture_output=True, text=True)
         if run.returncode:
             raise RuntimeError(run.stderr.strip())

@@ -1,67 +1,109 @@
 #!/usr/bin/env python3
-"""Shows what TLS costs: three brokers without it and three with it on every connection, in turn.
+"""Shows what TLS costs: three brokers without it and three with it on every connection.
 
-Each round starts new brokers. Prints the median of the rounds for each figure, beside
-the aim. Ends with exit code 0 only where every aim is met.
+Both clusters run all the time, and take turns of a few seconds. So a slow minute of the machine or its disk affects
+both. Each figure is the median of the rounds, and its change is the median of the changes within a round. Ends with
+exit code 0 only where every aim is met. A round takes half a minute and 3 GB of disk.
 """
 from __future__ import annotations
 
 import argparse
-import shutil
+import contextlib
+import json
 import statistics
+import subprocess
 import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
 
-from growth import Cluster, installation
+from growth import HERE, Cluster, installation
 
-RECORD_BYTES = 1024
-LOADS = {30: 20, 5: 7}  # MB/s at which the latency is measured, and the seconds before
-REPLAY_BYTES = 4e9  # in addition to the records of the measurements
 MOST_LOSS = 0.15
 MOST_RISE = 0.10
 
 
-def measure(home: str, is_encrypted: bool) -> dict[str, float]:
-    """Returns the figures of one round by their names.
-
-    Full speed is measured early and briefly: many virtual disks become slow after some ten gigabytes. The records for the
-    replay follow, since its client needs ten seconds to compile itself.
-    """
-    figures = {}
-    with Cluster(3, home, is_encrypted) as cluster:
-        cluster.command("topic", "create", "bench", "--partitions", 6)
-        records = ["--topic", "bench", "--record-bytes", RECORD_BYTES]
-        for load, warm_up in LOADS.items():
-            row = cluster.bench(*records, "--warm-up", warm_up, "--seconds", 8, "--rate", round(load * 1e6 / RECORD_BYTES))
-            figures[f"median at {load} MB/s, ms"] = row["latency"]["p50"]
-        figures["produce, MB/s"] = cluster.bench(*records, "--warm-up", 8, "--seconds", 5)["megabytesPerSecond"]
-        stored = 0
-        while stored < REPLAY_BYTES:
-            stored += cluster.bench(*records, "--warm-up", 0, "--seconds", 15)["bytes"]
-        figures["replay, MB/s"] = cluster.bench("bench", "--warm-up", 8, "--seconds", 4, workload="consume")["megabytesPerSecond"]
-    shutil.rmtree(f"{home}/data")
-    print(f"  {'with' if is_encrypted else 'without'} TLS:", "; ".join(f"{name}: {value:.1f}" for name, value in figures.items()), flush=True)
-    return figures
+@dataclass(frozen=True)
+class Turn:
+    name: str
+    workload: str
+    seconds: float
+    load: int = 0  # MB/s at which the latency is measured; 0: the throughput is measured
 
 
-def show(name: str, plain: float, encrypted: float) -> bool:
-    change = encrypted / plain - 1
-    is_latency = name.endswith("ms")
-    is_met = change <= MOST_RISE if is_latency else change >= -MOST_LOSS
-    aim = MOST_RISE if is_latency else -MOST_LOSS
-    print(f"tls: {name}: {plain:.1f} without, {encrypted:.1f} with: {change:+.0%}, aim {aim:+.0%}: {'met' if is_met else 'MISSED'}", flush=True)
+@dataclass(frozen=True)
+class Result:
+    figure: float
+    cost: float  # processor seconds of brokers and client for each GB
+
+
+TURNS = [
+    Turn("produce, MB/s", "produce", 1.5),
+    Turn("replay, MB/s", "replay", 1.5),
+    Turn("median at 5 MB/s, ms", "produce", 2.5, 5),
+    Turn("median at 30 MB/s, ms", "produce", 2.5, 30),
+]
+WARM_UP = [Turn("", "produce", 8, 30), Turn("", "produce", 6), *[Turn("", "replay", 3)] * 4]
+
+
+@dataclass(frozen=True)
+class Side:
+    """A cluster and its client."""
+
+    cluster: Cluster
+    client: subprocess.Popen[str]
+
+    def take(self, turn: Turn) -> Result:
+        assert self.client.stdin and self.client.stdout
+        print(turn.workload, turn.seconds, turn.load, file=self.client.stdin, flush=True)
+        line = next((line for line in self.client.stdout if line.startswith("{")), None)  # the JVM prints warnings here too
+        if line is None:
+            raise RuntimeError("the client has ended: see its message above")
+        row = json.loads(line)
+        seconds = self.cluster.cpu_between(row["from"], row["to"]) + row["clientCpuSeconds"]
+        return Result(row["median" if turn.load else "megabytesPerSecond"], seconds / max(1, row["bytes"]) * 1e9)
+
+
+@contextlib.contextmanager
+def side(home: str, is_encrypted: bool) -> Iterator[Side]:
+    with Cluster(3, home, is_encrypted, number=int(is_encrypted)) as cluster:
+        options = ["-Xms1g", "-Xmx1g", "-Dio.netty.leakDetection.level=disabled", "-Dlogback.configurationFile=io/millrace/cli/logback.xml"]
+        command = ["java", *options, "-cp", f"{home}/dist/millrace/lib/*", f"{HERE}/tls/TlsTurns.java", cluster.bootstrap, *cluster.options[1:]]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as client:
+            started = Side(cluster, client)
+            for turn in WARM_UP:
+                started.take(turn)
+            yield started
+
+
+def compare(plain: Side, encrypted: Side, turn: Turn, number: int) -> tuple[Result, Result]:
+    """Returns the results without and with TLS. The side that begins changes with each round."""
+    if number % 2:
+        return plain.take(turn), encrypted.take(turn)
+    first = encrypted.take(turn)
+    return plain.take(turn), first
+
+
+def show(turn: Turn, pairs: list[tuple[Result, Result]]) -> bool:
+    changes = sorted(encrypted.figure / plain.figure - 1 for plain, encrypted in pairs)
+    change = statistics.median(changes)
+    aim = MOST_RISE if turn.load else -MOST_LOSS
+    is_met = change <= aim if turn.load else change >= aim
+    plain, encrypted = (
+        f"{statistics.median(one.figure for one in results):.1f} ({statistics.median(one.cost for one in results):.1f} CPU s/GB)"
+        for results in zip(*pairs)
+    )
+    print(f"tls: {turn.name}: {plain} without, {encrypted} with: {change:+.1%}, aim {aim:+.0%}: {'met' if is_met else 'MISSED'}")
+    print("  each round, in percent:", " ".join(f"{100 * one:+.0f}" for one in changes), flush=True)
     return is_met
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--runs", type=int, default=3, help="rounds, of about five minutes each; they need 35 GB of disk")
+    parser.add_argument("--rounds", type=int, default=9, help="default: %(default)s")
     options = parser.parse_args()
-    with installation() as home:
-        rounds = [(measure(home, False), measure(home, True)) for _ in range(options.runs)]
-    results = [
-        show(name, statistics.median(plain[name] for plain, _ in rounds), statistics.median(encrypted[name] for _, encrypted in rounds))
-        for name in rounds[0][0]
-    ]
+    with installation() as home, side(home, False) as plain, side(home, True) as encrypted:
+        rounds = [[compare(plain, encrypted, turn, number) for turn in TURNS] for number in range(options.rounds)]
+    results = [show(turn, list(pairs)) for turn, pairs in zip(TURNS, zip(*rounds))]
     sys.exit(0 if all(results) else 1)
 
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Stops what up.sh started, each by its own pid.
 MR_BENCH_HOME="${MR_BENCH_HOME:-${TMPDIR:-/tmp}/mrbench}"
-for file in "$MR_BENCH_HOME"/run/millrace/node*.pid; do
+for file in "$MR_BENCH_HOME"/run/"millrace${CLUSTER:-}"/node*.pid; do
   [ -f "$file" ] || continue
   pid="$(cat "$file")"
   kill -TERM "$pid" 2>/dev/null
