@@ -28,6 +28,7 @@ tls:
   # A Secret with ca.pem, and 1.pem and 1.key for broker 1 (pod 0), and so on: millrace cert create --kubernetes NAME.
   secret: ""
 # "off": clients need neither TLS nor a login. Empty: a new cluster requires both, and an existing one stays as it is.
+# "brokers", then "on": the steps that secure a running cluster (docs/deploy.md).
 security: ""
 
 # For clients of Apache Kafka, at port 9092: docs/from-kafka.md.

@@ -25,6 +25,15 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if eq $text "false" }}off{{ else if eq $text "true" }}on{{ else }}{{ $text }}{{ end }}
 {{- end }}
 
+{{- /* KEY=VALUE for a list of both. Helm reads each number as a float, and would print a million as 1e+06. */ -}}
+{{- define "millrace.setting" -}}
+{{- $key := first . }}{{ $value := last . }}
+{{- if kindIs "map" $value }}
+{{- fail (printf "settings.%s is a map, but a key is one name with dots. With --set, escape them: 'settings.stop\\.grace=20s'" $key) }}
+{{- end }}
+{{- $key }}={{ if kindIs "string" $value }}{{ $value }}{{ else }}{{ toJson $value }}{{ end }}
+{{- end }}
+
 {{- /* What to do before a first installation. */ -}}
 {{- define "millrace.certificates" }}
 {{- $name := include "millrace.name" . }}
@@ -32,7 +41,7 @@ A new cluster is secured, and its brokers need certificates. Create them, then i
 
   millrace cert create --kubernetes {{ $name }}-tls --also {{ $name }}.{{ .Release.Namespace }}.svc --brokers {{ range $i := until (int .Values.replicas) }}{{ if $i }},{{ end }}{{ add $i 1 }}={{ $name }}-{{ $i }}.{{ $name }}-brokers.{{ $.Release.Namespace }}.svc{{ end }}
   kubectl -n {{ .Release.Namespace }} apply -f certs/{{ $name }}-tls.yaml
-  helm install ... --set tls.secret={{ $name }}-tls
+  helm install ... --wait --set tls.secret={{ $name }}-tls
 
 Or let every client do everything: --set security=off
 {{ end }}

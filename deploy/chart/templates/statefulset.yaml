@@ -7,6 +7,9 @@
 {{- if and .Release.IsInstall (not .Values.tls.secret) (ne (include "millrace.security" .) "off") }}
 {{- fail (include "millrace.certificates" .) }}
 {{- end }}
+{{- if and (not .Values.tls.secret) (has (include "millrace.security" .) (list "brokers" "on")) }}
+{{- fail "security: brokers and on need certificates. Set tls.secret; for a running cluster see docs/deploy.md" }}
+{{- end }}
 {{- if and .Values.kafka.outside (ne (len .Values.kafka.outside) (int .Values.replicas)) }}
 {{- fail "kafka.outside: it needs one address for each broker" }}
 {{- end }}
@@ -108,7 +111,7 @@ spec:
             {{- end }}
             {{- range $key, $value := .Values.settings }}
             - --set
-            - {{ printf "%s=%v" $key $value | quote }}
+            - {{ include "millrace.setting" (list $key $value) | quote }}
             {{- end }}
           env:
             - name: POD_NAME
@@ -136,7 +139,7 @@ spec:
               containerPort: 9093
             {{- end }}
             {{- end }}
-          # The HTTP port opens when the broker's data is open, and a new cluster waits for all seeds: half an hour, then it may be begun anew.
+          # /livez answers as soon as the HTTP port is open: also while the broker opens its shards, or waits for the other seeds.
           startupProbe:
             httpGet:
               path: /livez
