@@ -1,7 +1,8 @@
 # The image of a broker, from the archive that deploy/release.sh has built:
 #
 #   docker build -t millrace -f deploy/docker/Dockerfile deploy/target/release
-#   docker run --name millrace -p 127.0.0.1:7070:7070 -v millrace:/var/lib/millrace millrace
+#   docker run --detach --name millrace -p 127.0.0.1:7070:7070 -p 127.0.0.1:7071:7071 -v millrace:/var/lib/millrace millrace
+#   curl -fs -o /dev/null --retry 60 --retry-delay 1 --retry-all-errors http://localhost:7071/readyz
 #   docker exec -it millrace millrace user create ann --admin
 #
 # A new broker is secured: clients use TLS and log in. Its log tells how. With -e MILLRACE_SECURITY=off it is open, for tests and CI.

@@ -1,14 +1,15 @@
 # Three brokers in containers of one machine, to try a cluster out:
 #
 #   deploy/release.sh
-#   docker compose -f deploy/docker/compose.yaml up --build --detach
+#   docker compose -f deploy/docker/compose.yaml up --build --wait
 #   docker compose -f deploy/docker/compose.yaml exec broker-1 millrace user create ann --admin
 #   docker compose -f deploy/docker/compose.yaml cp broker-1:/etc/millrace/tls/ca.pem .
 #   ./millrace context set compose --bootstrap localhost:7070,localhost:7170,localhost:7270 --forward --ca ca.pem --use
 #   ./millrace login --user ann
 #   ./millrace cluster status
 #
-# The cluster is secured. Each container can read the keys of all brokers; on machines of their own give each broker only its folder.
+# The cluster is secured. With MILLRACE_SECURITY=off in the environment of the first `up` it is open.
+# Each container can read the keys of all brokers and of the authority; on machines of their own give each broker only its folder.
 # From outside the containers the brokers' own addresses mean nothing: --forward has those that are reached pass on what others lead.
 name: millrace
 
@@ -24,6 +25,9 @@ x-broker: &broker
   depends_on:
     certificates:
       condition: service_completed_successfully
+  # The image's check succeeds before the cluster has formed. With this one, `up --wait` returns when the brokers serve.
+  healthcheck:
+    test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/7071 && printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q '^HTTP/1.. 200' <&3"]
   # A broker hands over what it leads, and lets calls end.
   stop_grace_period: 90s
   ulimits:
@@ -31,6 +35,7 @@ x-broker: &broker
 
 x-settings: &settings
   MILLRACE_HEAP: 512m
+  MILLRACE_SECURITY: ${MILLRACE_SECURITY:-auto}
   MILLRACE_CLUSTER_SEEDS: broker-1:7072,broker-2:7072,broker-3:7072
   MILLRACE_TLS_AUTHORITIES: /etc/millrace/tls/ca.pem
 
