@@ -266,6 +266,9 @@ final class FollowerAppender extends LogAppenderBase {
         if (reply != null && reply.getResult() == AppendResult.INCONSISTENCY) {
             next = getNextIndexForInconsistency(trouble.firstIndex(), reply.getNextIndex());
             if (++failures > 2) {
+                // Ratis stays above the entries that the follower has acknowledged. One restored from a backup lacks
+                // them.
+                next = Math.min(next, reply.getNextIndex());
                 pause("it has another log");
             }
         } else if (reply == null) {
