@@ -2,11 +2,9 @@ package io.millrace.broker;
 
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
-import io.millrace.broker.config.ContactHost;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.config.Setting;
 import io.millrace.broker.config.Settings;
@@ -30,6 +28,7 @@ import io.millrace.broker.member.BrokerChanges;
 import io.millrace.broker.member.Membership;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.member.PeerReplicas;
+import io.millrace.broker.member.SecurityChoice;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.CertificateChanges;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -56,7 +55,6 @@ import io.millrace.broker.repair.OtherReplicas;
 import io.millrace.broker.rpc.GrpcServer;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.tls.BrokerTls;
-import io.millrace.broker.tls.OwnCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -70,7 +68,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.UUID;
@@ -152,7 +149,9 @@ public final class Broker implements AutoCloseable {
         DataDirectory directory = parts.add("data directory", openDirectory());
         checkMode(directory);
         Metrics metrics = parts.add("metrics", new Metrics());
-        BrokerTls tls = BrokerTls.open(config, security(directory), environment.time());
+        SecurityLevel level =
+                new SecurityChoice(config, directory).initial(environment.time().instant());
+        BrokerTls tls = BrokerTls.open(config, level, environment.time());
         followCertificate(tls, metrics);
         PendingLogins pendingLogins = new PendingLogins(config.limits().connectionsWithoutLogin(), tls::isRequired);
         BrokerMetrics.pendingLogins(metrics, pendingLogins);
@@ -307,24 +306,6 @@ public final class Broker implements AutoCloseable {
                 directory.root());
     }
 
-    /** Returns what this broker requires of connections. A new member of a cluster learns it when it joins. */
-    private SecurityLevel security(DataDirectory directory) {
-        Security setting = config.tls().security();
-        Formation formation = directory.formation();
-        if (isMember()) {
-            return setting.member(formation == null ? SecurityLevel.OPEN : formation.security(), directory.security());
-        }
-        SecurityLevel known = directory.security();
-        SecurityLevel level = setting.standalone(known, !directory.hadShards(), ContactHost.isLocal(config));
-        if (level != SecurityLevel.OPEN) {
-            if (known != level) {
-                directory.secure(level);
-            }
-            OwnCertificate.createIfMissing(config, environment.time().instant());
-        }
-        return level;
-    }
-
     private void followCertificate(BrokerTls tls, Metrics metrics) {
         if (tls.isOn()) {
             ScheduledExecutorService timers = parts.timers("certificate");
@@ -404,20 +385,8 @@ public final class Broker implements AutoCloseable {
         Membership joined =
                 parts.add("membership", Membership.begin(config, directory, view, tls, environment.nanos(), calls));
         membership = joined;
-        storeLevel(directory, tls.level());
         changes.onLeadership(joined::leadershipChanged);
         return joined;
-    }
-
-    /**
-     * Stores a member's level if its setting has changed it, so that the broker does not open when the setting is lost.
-     * Called after the certificate was accepted: a start that fails for lack of one changes nothing.
-     */
-    private static void storeLevel(DataDirectory directory, SecurityLevel level) {
-        SecurityLevel joinedWith = Objects.requireNonNull(directory.formation()).security();
-        if (level != Objects.requireNonNullElse(directory.security(), joinedWith)) {
-            directory.secure(level);
-        }
     }
 
     private void activate(

@@ -104,8 +104,8 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Gets this broker into its cluster, and blocks until it is a member. If the data directory is a member already, no
-     * other broker is asked.
+     * Gets this broker into its cluster, and blocks until it is a member. If the data directory is a member already, the
+     * seeds are asked only for their level of security. The level of {@code certificate} is final on return.
      *
      * @param view of the metadata, still empty
      * @param executor runs calls of other brokers, which may block
@@ -128,9 +128,15 @@ public final class Membership implements AutoCloseable {
         NettyPeerStreams streams = null;
         try {
             Formation formation = directory.formation();
+            Seeds seeds = new Seeds(peers, executor, nanos);
+            SecurityChoice security = new SecurityChoice(config, directory);
             if (formation == null) {
-                formation = join(config, directory, me, server, peers, certificate, nanos, executor);
+                formation = join(config, directory, me, seeds, certificate);
+            } else {
+                certificate.require(security.afterAsking(certificate.level(), seeds, tls.isOn()));
             }
+            security.store(certificate.level());
+            server.introduce(me.formed(formation.requiring(certificate.level())));
             book[0] = new PeerBook(formation, view::image);
             LeaderTable leaders = new LeaderTable();
             Heard heard = new Heard(
@@ -185,17 +191,9 @@ public final class Membership implements AutoCloseable {
                 known == null ? null : known.requiring(tls.level()));
     }
 
-    private static Formation join(
-            BrokerConfig config,
-            DataDirectory directory,
-            Member me,
-            PeerServer server,
-            PeerClient peers,
-            BrokerTls tls,
-            LongSupplier nanos,
-            Executor executor) {
+    private static Formation join(BrokerConfig config, DataDirectory directory, Member me, Seeds seeds, BrokerTls tls) {
         UUID newCluster = directory.identity().clusterId();
-        Formation agreed = new Seeds(peers, executor, nanos).ask(me, newCluster);
+        Formation agreed = seeds.ask(me, newCluster);
         SecurityLevel level = config.tls().security().member(agreed.security());
         if (level != SecurityLevel.OPEN && !tls.peers().isOn()) {
             throw Fault.of(
@@ -209,7 +207,6 @@ public final class Membership implements AutoCloseable {
         tls.require(level);
         // The formation is on disk before another broker receives it, and before a Raft group starts.
         directory.join(agreed);
-        server.introduce(me.formed(agreed.requiring(level)));
         LOG.info(
                 "Broker {} is {} cluster {}",
                 me.peer().broker(),

@@ -4,11 +4,13 @@ import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.Member;
+import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.peer.PeerClient;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +21,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the seeds, in rounds, until it is clear which cluster this broker belongs to. Used once, by one thread. */
+/** Asks the seeds, in rounds, which cluster this broker belongs to, or how secured it is. Used once, by one thread. */
 record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(Seeds.class);
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -39,7 +41,7 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
         String said = "";
         long saidNanos = nanos.getAsLong();
         while (true) {
-            Forming.Decision decision = Forming.decide(self, askAll(self), newCluster);
+            Forming.Decision decision = Forming.decide(self, askAll(self.seeds()), newCluster);
             if (decision instanceof Forming.Decision.Form form) {
                 return form.formation();
             } else if (decision instanceof Forming.Decision.Join join) {
@@ -61,9 +63,48 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
         }
     }
 
-    private Map<Address, Forming.Answer> askAll(Member self) {
+    /**
+     * Returns the highest level of security among the seeds that answer.
+     *
+     * @param needsMajority whether to block, without a timeout, until a majority of the seeds answers in one round
+     * @throws FaultException INVALID_CONFIG: a seed requires a certificate, and this broker has none; CANCELLED
+     */
+    SecurityLevel level(List<Address> seeds, UUID cluster, boolean needsMajority) {
+        long sayNanos = nanos.getAsLong() + SAY_AGAIN_NANOS;
+        while (true) {
+            SecurityLevel highest = SecurityLevel.OPEN;
+            int answered = 0;
+            for (Forming.Answer answer : askAll(seeds).values()) {
+                if (answer instanceof Forming.Answer.Refused refused
+                        && refused.fault().code() == ErrorCode.INVALID_CONFIG) {
+                    throw refused.fault().asException();
+                }
+                Formation theirs = answer instanceof Forming.Answer.Told told
+                        ? told.member().formed()
+                        : null;
+                if (theirs != null && theirs.clusterId().equals(cluster) && !highest.includes(theirs.security())) {
+                    highest = theirs.security();
+                }
+                answered += answer instanceof Forming.Answer.Silent ? 0 : 1;
+            }
+            if (!needsMajority || highest == SecurityLevel.ALL || 2 * answered > seeds.size()) {
+                return highest;
+            }
+            if (nanos.getAsLong() - sayNanos >= 0) {
+                LOG.info(
+                        "Waiting for a majority of the seeds to say whether the cluster is secured ({} of {} answered)."
+                                + " Start them, or set security to on, brokers or off.",
+                        answered,
+                        seeds.size());
+                sayNanos = nanos.getAsLong() + SAY_AGAIN_NANOS;
+            }
+            pause();
+        }
+    }
+
+    private Map<Address, Forming.Answer> askAll(List<Address> seeds) {
         Map<Address, CompletableFuture<Forming.Answer>> asked = new HashMap<>();
-        for (Address seed : self.seeds()) {
+        for (Address seed : seeds) {
             asked.put(seed, CompletableFuture.supplyAsync(() -> peers.hello(seed, ANSWER_NANOS), executor));
         }
         Map<Address, Forming.Answer> answers = new HashMap<>();

@@ -1,0 +1,94 @@
+package io.millrace.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.StatusRuntimeException;
+import io.millrace.broker.cluster.Address;
+import io.millrace.broker.tls.TestCertificates;
+import io.millrace.testing.DiskImage;
+import io.millrace.testing.FullStage;
+import io.millrace.v1.ListTopicsRequest;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A broker without the setting {@code security} starts on a backup from before its cluster was secured. */
+@FullStage
+final class MissedChangeTest {
+    @TempDir
+    Path directory;
+
+    private final TestCertificates certificates = new TestCertificates();
+
+    @Test
+    void aRestoredDirectoryDoesNotOpenTheBroker() throws Exception {
+        try (TestCluster cluster = TestCluster.start(directory, 3)) {
+            cluster.stopAll();
+            Path backup = DiskImage.copy(cluster.directory(3), directory.resolve("backup"));
+            cluster.ids().forEach(id -> certify(cluster, id));
+            startSecured(cluster, 1, 2, 3);
+            cluster.awaitReady();
+
+            cluster.stop(3);
+            restore(backup, cluster.directory(3));
+            assertThatThrownBy(() -> cluster.start(3))
+                    .as("the backup has no certificate")
+                    .hasMessageContaining("millrace cert create --brokers 3=");
+            certify(cluster, 3);
+            assertSecured(cluster.start(3));
+            cluster.awaitReady();
+
+            cluster.stopAll();
+            restore(backup, cluster.directory(3));
+            certify(cluster, 3);
+            CompletableFuture<TestBroker> first = cluster.startLater(3);
+            awaitListening(Address.parse(cluster.seeds().split(",")[2]));
+            startSecured(cluster, 1, 2);
+            cluster.adopt(first.get(60, TimeUnit.SECONDS));
+            assertSecured(cluster.broker(3));
+            cluster.awaitReady();
+            assertThat(cluster.directory(3).resolve("security"))
+                    .as("the level is stored")
+                    .hasSameTextualContentAs(cluster.directory(1).resolve("security"));
+        }
+    }
+
+    private void certify(TestCluster cluster, int id) {
+        certificates.broker(cluster.directory(id).resolve("tls"), id);
+    }
+
+    private static void startSecured(TestCluster cluster, Integer... ids) {
+        List<CompletableFuture<TestBroker>> starts = List.of(ids).stream()
+                .map(id -> cluster.startLater(id, "security=on"))
+                .toList();
+        starts.forEach(
+                start -> cluster.adopt(start.orTimeout(60, TimeUnit.SECONDS).join()));
+    }
+
+    private void restore(Path backup, Path data) throws IOException {
+        Files.move(data, Files.createTempDirectory(directory, "replaced").resolve("data"));
+        var unused = DiskImage.copy(backup, data);
+    }
+
+    private static void awaitListening(Address address) {
+        await().atMost(Duration.ofSeconds(30))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> new Socket(address.host(), address.port()).close());
+    }
+
+    private static void assertSecured(TestBroker broker) {
+        assertThatExceptionOfType(StatusRuntimeException.class)
+                .isThrownBy(() -> broker.admin().listTopics(ListTopicsRequest.getDefaultInstance()))
+                .withMessageContaining("accepts only TLS");
+    }
+}
