@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.ImageParts;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
@@ -14,11 +15,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The brokers that follow the metadata from this one, its leader. Each broker is sent the newest image once it has
  * shown the previous one. So a slow broker has at most one image in flight. After the first image, only changes are
- * sent. Thread safe.
+ * sent. The stream of a broker that is no longer a member ends after one last image. Thread safe.
  */
 final class MetadataWatchers {
     private final Supplier<ClusterImage> leadersImage;
@@ -46,6 +48,7 @@ final class MetadataWatchers {
      */
     private final class Watcher implements StreamObserver<WatchMetadataRequest> {
         private final ServerCallStreamObserver<MetadataPart> responses;
+        private final Supplier<@Nullable Fault> refusal;
         private final boolean isCertified = CallerCertificate.isCertified();
 
         // Guarded by the lock:
@@ -57,8 +60,9 @@ final class MetadataWatchers {
         private boolean isSlow;
         private boolean isEnded;
 
-        private Watcher(ServerCallStreamObserver<MetadataPart> responses) {
+        private Watcher(ServerCallStreamObserver<MetadataPart> responses, Supplier<@Nullable Fault> refusal) {
             this.responses = responses;
+            this.refusal = refusal;
         }
 
         @Override
@@ -77,6 +81,7 @@ final class MetadataWatchers {
         }
 
         private void sendNewest() {
+            Fault removal = refusal.get(); // before the image is read: the broker finds its removal in it, and stops
             ClusterImage image;
             try {
                 image = leadersImage.get();
@@ -88,12 +93,20 @@ final class MetadataWatchers {
                 end(e);
                 return;
             }
+            send(image, removal != null);
+            if (removal != null) {
+                end(removal.asException());
+            }
+        }
+
+        /** @param isLast whether to send the image although the previous one is not shown yet */
+        private void send(ClusterImage image, boolean isLast) {
             lock.lock();
             try {
                 // The first image is sent even where the caller has it already: the caller needs to know that it is the
                 // leader's.
                 boolean isNews = sent < 0 || image.version() > Math.max(shown, sent);
-                if (isEnded || !isBegun || (sent >= 0 && shown < sent) || !isNews) {
+                if (isEnded || !isBegun || (sent >= 0 && shown < sent && !isLast) || !isNews) {
                     return;
                 }
                 sent = image.version();
@@ -152,8 +165,10 @@ final class MetadataWatchers {
         }
     }
 
-    StreamObserver<WatchMetadataRequest> add(StreamObserver<MetadataPart> responses) {
-        Watcher watcher = new Watcher((ServerCallStreamObserver<MetadataPart>) responses);
+    /** @param refusal returns why the caller is no longer a member; null: it is one */
+    StreamObserver<WatchMetadataRequest> add(
+            StreamObserver<MetadataPart> responses, Supplier<@Nullable Fault> refusal) {
+        Watcher watcher = new Watcher((ServerCallStreamObserver<MetadataPart>) responses, refusal);
         lock.lock();
         try {
             watchers.add(watcher);

@@ -1,5 +1,7 @@
 package io.millrace.broker.peer;
 
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -9,6 +11,7 @@ import io.millrace.broker.cluster.Member;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,16 +24,25 @@ import org.jspecify.annotations.Nullable;
 record PeerGate(PeerErrors errors, Supplier<Member> self, Supplier<@Nullable PeerCalls> calls)
         implements ServerInterceptor {
     private static final String HELLO = PeerServiceGrpc.getHelloMethod().getFullMethodName();
+    private static final Context.Key<Headers> CALLER = Context.key("millrace-peer");
+
+    /** Returns the headers of the current call, which is not Hello. */
+    static Headers caller() {
+        return Objects.requireNonNull(CALLER.get());
+    }
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        Fault fault = call.getMethodDescriptor().getFullMethodName().equals(HELLO) ? null : refusal(headers);
+        if (call.getMethodDescriptor().getFullMethodName().equals(HELLO)) {
+            return next.startCall(call, headers);
+        }
+        Fault fault = refusal(headers);
         if (fault != null) {
             call.close(Status.FAILED_PRECONDITION.withDescription(fault.message()), errors.trailers(fault));
             return new ServerCall.Listener<>() {};
         }
-        return next.startCall(call, headers);
+        return Contexts.interceptCall(Context.current().withValue(CALLER, Headers.read(headers)), call, headers, next);
     }
 
     private @Nullable Fault refusal(Metadata metadata) {

@@ -172,7 +172,9 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
 
     @Override
     public StreamObserver<WatchMetadataRequest> watchMetadata(StreamObserver<MetadataPart> responses) {
-        return watchers.add(responses);
+        Headers caller = PeerGate.caller();
+        PeerCalls open = calls();
+        return watchers.add(responses, () -> open.stranger(caller.broker(), caller.incarnation()));
     }
 
     @Override

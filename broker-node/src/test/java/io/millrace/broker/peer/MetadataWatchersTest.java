@@ -12,9 +12,12 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.ImageParts;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -31,10 +34,27 @@ final class MetadataWatchersTest {
         assertThat(received()).isEqualTo(image.withoutAccess()).isNotEqualTo(image);
     }
 
+    @Test
+    void theStreamOfARemovedBrokerEndsAfterTheImageThatRemovesIt() {
+        ClusterImage before = ClusterImageTest.formed(1);
+        AtomicReference<ClusterImage> newest = new AtomicReference<>(before);
+        Fault removal = Fault.of(ErrorCode.STALE_BROKER, "broker/4", "Broker 4 was removed.");
+        MetadataWatchers watchers = new MetadataWatchers(newest::get, Runnable::run, new PeerErrors(1));
+        Received received = new Received();
+        watchers.add(received, () -> before.equals(newest.get()) ? null : removal)
+                .onNext(WatchMetadataRequest.newBuilder().setVersion(-1).build());
+        assertThat(received.failure).isNull();
+
+        newest.set(image); // the broker has not shown the first image
+        watchers.changed();
+        assertThat(received.image).isEqualTo(image.withoutAccess());
+        assertThat(received.failure).hasMessageContaining("was removed");
+    }
+
     private @Nullable ClusterImage received() {
         Received received = new Received();
         new MetadataWatchers(() -> image, Runnable::run, new PeerErrors(1))
-                .add(received)
+                .add(received, () -> null)
                 .onNext(WatchMetadataRequest.getDefaultInstance());
         return received.image;
     }
@@ -42,6 +62,7 @@ final class MetadataWatchersTest {
     private static final class Received extends ServerCallStreamObserver<MetadataPart> {
         private final ImageParts parts = new ImageParts();
         private @Nullable ClusterImage image;
+        private @Nullable Throwable failure;
 
         @Override
         public void onNext(MetadataPart part) {
@@ -49,8 +70,8 @@ final class MetadataWatchersTest {
         }
 
         @Override
-        public void onError(Throwable failure) {
-            throw new AssertionError(failure);
+        public void onError(Throwable why) {
+            failure = why;
         }
 
         @Override
