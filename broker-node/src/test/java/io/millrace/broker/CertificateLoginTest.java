@@ -89,9 +89,9 @@ final class CertificateLoginTest {
     }
 
     @Test
-    void anExpiredCertificateEndsTheHandshake() {
+    void anExpiredCertificateIsNoLogin() {
         assertThat(refusal(secured.certificates.user("billing", Instant.now().minus(Duration.ofDays(2)))))
-                .isEqualTo(Status.Code.UNAVAILABLE);
+                .isEqualTo(Status.Code.UNAUTHENTICATED);
     }
 
     /** The broker names its authorities, so a client does not show this one. */

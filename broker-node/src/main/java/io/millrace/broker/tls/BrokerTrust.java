@@ -1,14 +1,10 @@
 package io.millrace.broker.tls;
 
 import io.millrace.tls.BrokerUri;
-import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.Arrays;
 import java.util.List;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -32,30 +28,10 @@ final class BrokerTrust extends CertificateTrust {
     BrokerTrust(
             List<X509Certificate> authorities, int expected, @Nullable X509Certificate own, RevokedCertificates revoked)
             throws GeneralSecurityException {
-        this.authorities = manager(authorities);
+        this.authorities = TrustManagers.of(authorities);
         this.expected = expected;
         this.own = own;
         this.revoked = revoked;
-    }
-
-    /** Returns the check of certificates that these authorities have issued. */
-    static X509TrustManager manager(List<X509Certificate> authorities) throws GeneralSecurityException {
-        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-        try {
-            store.load(null, null);
-        } catch (IOException e) {
-            throw new GeneralSecurityException("an empty key store cannot be created", e);
-        }
-        for (int i = 0; i < authorities.size(); i++) {
-            store.setCertificateEntry("authority-" + i, authorities.get(i));
-        }
-        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init(store);
-        return Arrays.stream(factory.getTrustManagers())
-                .filter(X509TrustManager.class::isInstance)
-                .map(X509TrustManager.class::cast)
-                .findFirst()
-                .orElseThrow(() -> new GeneralSecurityException("Java has no check of certificates"));
     }
 
     private void check(X509Certificate certificate) throws CertificateException {

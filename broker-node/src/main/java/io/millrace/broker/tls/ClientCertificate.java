@@ -11,7 +11,7 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate that a client has shown. TLS has checked its issuer and its time. Immutable.
+ * The certificate that a client has shown. TLS has checked its issuer. That of a user may have expired. Immutable.
  *
  * @param broker id of the broker whose certificate it is, or {@link #SELF}; {@link BrokerUri#NONE}: no broker's
  * @param user the common name; empty: the certificate is not that of a user

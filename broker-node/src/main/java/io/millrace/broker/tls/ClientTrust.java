@@ -3,6 +3,7 @@ package io.millrace.broker.tls;
 import io.millrace.tls.BrokerUri;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
@@ -19,22 +20,26 @@ final class ClientTrust extends CertificateTrust {
     private final X509Certificate own;
     private final @Nullable X509TrustManager brokers;
     private final @Nullable X509TrustManager users;
+    private final boolean acceptsExpiredUsers;
 
     /**
      * @param own certificate of this broker
      * @param brokers authorities that issue certificates of brokers
      * @param users authorities that issue certificates of users
      * @param revoked certificates of brokers that are refused
+     * @param acceptsExpiredUsers whether the handshake succeeds with a user's expired certificate, which is no login
      */
     ClientTrust(
             X509Certificate own,
             List<X509Certificate> brokers,
             List<X509Certificate> users,
-            RevokedCertificates revoked)
+            RevokedCertificates revoked,
+            boolean acceptsExpiredUsers)
             throws GeneralSecurityException {
         this.own = own;
+        this.acceptsExpiredUsers = acceptsExpiredUsers;
         this.brokers = brokers.isEmpty() ? null : new BrokerTrust(brokers, BrokerTrust.ANY, null, revoked);
-        this.users = users.isEmpty() ? null : BrokerTrust.manager(users);
+        this.users = users.isEmpty() ? null : TrustManagers.of(users);
     }
 
     @Override
@@ -47,7 +52,30 @@ final class ClientTrust extends CertificateTrust {
             throw new CertificateException("no authority for the certificate of " + chain[0].getSubjectX500Principal()
                     + " is configured: tls.client-authorities names those for users");
         }
+        if (acceptsExpiredUsers && !BrokerUri.isPresent(chain[0]) && isExpired(chain[0])) {
+            responsible = atExpiry(chain[0], responsible);
+        }
         responsible.checkClientTrusted(chain, type);
+    }
+
+    private static boolean isExpired(X509Certificate certificate) throws CertificateException {
+        try {
+            certificate.checkValidity();
+            return false;
+        } catch (CertificateExpiredException e) {
+            return true;
+        }
+    }
+
+    /** Returns the check of a user's certificate as of its last valid moment. */
+    private static X509TrustManager atExpiry(X509Certificate expired, X509TrustManager users)
+            throws CertificateException {
+        try {
+            return TrustManagers.of(
+                    List.of(users.getAcceptedIssuers()), expired.getNotAfter().toInstant());
+        } catch (GeneralSecurityException e) {
+            throw new CertificateException("the expired certificate cannot be checked", e);
+        }
     }
 
     @Override

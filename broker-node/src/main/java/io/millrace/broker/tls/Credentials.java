@@ -52,12 +52,15 @@ final class Credentials {
             throw new CertificateException("it is the certificate of broker " + named + ", this is broker " + broker);
         }
         List<X509Certificate> users = content.trustedForUsers();
-        ClientTrust clients = new ClientTrust(identity.certificate(), authorities, users, revoked);
+        ClientTrust clients = new ClientTrust(identity.certificate(), authorities, users, revoked, false);
+        // gRPC's clients take a failed handshake for a network failure, and retry it. They do not retry a refused
+        // login.
+        ClientTrust grpcClients = new ClientTrust(identity.certificate(), authorities, users, revoked, true);
         try {
             streams = server().sslProvider(provider()).build();
             grpc = GrpcSslContexts.configure(server())
                     .clientAuth(ClientAuth.OPTIONAL)
-                    .trustManager(clients)
+                    .trustManager(grpcClients)
                     .build();
             loginStreams = users.isEmpty()
                     ? streams
