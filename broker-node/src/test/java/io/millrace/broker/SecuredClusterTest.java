@@ -1,6 +1,7 @@
 package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -11,6 +12,7 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.tls.TestCertificates;
+import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
@@ -38,6 +40,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +100,42 @@ final class SecuredClusterTest {
                 channel.shutdownNow();
             }
         }
+    }
+
+    /** Consumers and workers end at UNAUTHENTICATED, so a broker must not say it before it has the newest tokens. */
+    @Test
+    void aStartingBrokerLetsAnUnknownLoginRetry() throws Exception {
+        TestCertificates certificates = new TestCertificates();
+        for (int id = 1; id <= 3; id++) {
+            certificates.broker(directory.resolve("broker-" + id + "/tls"), id);
+        }
+        int port = FreePorts.take(1).get(0);
+        ManagedChannel channel = Grpc.newChannelBuilder(
+                        "localhost:" + port,
+                        TlsChannelCredentials.newBuilder()
+                                .trustManager(
+                                        directory.resolve("broker-1/tls/ca.pem").toFile())
+                                .build())
+                .build();
+        try (TestCluster cluster = TestCluster.start(directory, 3, "security=on")) {
+            cluster.stopAll();
+            CompletableFuture<TestBroker> first = cluster.startLater(1, "listen.port=" + port);
+            awaitRefusal(channel, "UNAVAILABLE: The broker is starting");
+            cluster.start(2);
+            cluster.adopt(first.get(60, TimeUnit.SECONDS));
+            awaitRefusal(channel, "UNAUTHENTICATED");
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private static void awaitRefusal(ManagedChannel channel, String start) {
+        await().atMost(Duration.ofSeconds(25)).untilAsserted(() -> {
+            channel.resetConnectBackoff();
+            assertThatThrownBy(() -> forwarded("unknown", GroupServiceGrpc.newBlockingStub(channel))
+                            .listGroups(ListGroupsRequest.getDefaultInstance()))
+                    .hasMessageStartingWith(start);
+        });
     }
 
     private void check(ManagedChannel channel) throws Exception {

@@ -9,6 +9,7 @@ import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.login.Logins;
 import io.millrace.broker.tls.ClientCertificate;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -327,7 +328,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         caller = user;
         if (!user.user().isEmpty()) {
             services.logins().loggedIn(socket);
-            loginWatch = loop().scheduleWithFixedDelay(this::checkLogin, 1, 1, TimeUnit.SECONDS);
+            loginWatch = loop().scheduleWithFixedDelay(
+                            this::checkLogin, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
         }
         send(0, handshake.accepted());
     }

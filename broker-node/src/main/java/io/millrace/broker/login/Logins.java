@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /** Determines the user of a client from what the client sends. Thread safe. */
 public final class Logins {
+    /** The interval at which listeners check the logins of open connections. An ended login must be noticed within a second. */
+    public static final long CHECK_MILLIS = 500;
+
     private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
     private static final String BEARER = "Bearer ";
 
@@ -258,7 +261,7 @@ public final class Logins {
         return Fault.of(
                         ErrorCode.UNAUTHENTICATED,
                         "",
-                        "The login is not valid. Log in again (millrace login), or use another token.")
+                        "The login is not valid. Log in again (millrace login), or use another token or certificate.")
                 .asException();
     }
 }

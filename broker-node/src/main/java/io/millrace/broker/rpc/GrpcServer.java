@@ -13,6 +13,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.LeaderWait;
+import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.rpc.access.AccessService;
@@ -103,15 +104,23 @@ public final class GrpcServer {
 
     private final Server server;
     private final Gate gate;
+    private final Callers callers;
     private final HealthStatusManager health;
     private final Core core;
     private final Arrivals arrivals;
     private final AnswerMemory answers;
 
     private GrpcServer(
-            Server server, Gate gate, HealthStatusManager health, Core core, Arrivals arrivals, AnswerMemory answers) {
+            Server server,
+            Gate gate,
+            Callers callers,
+            HealthStatusManager health,
+            Core core,
+            Arrivals arrivals,
+            AnswerMemory answers) {
         this.server = server;
         this.gate = gate;
+        this.callers = callers;
         this.health = health;
         this.core = core;
         this.arrivals = arrivals;
@@ -238,8 +247,10 @@ public final class GrpcServer {
                     e);
         }
         var unused = settings.timers().scheduleWithFixedDelay(arrivals::look, 1, 1, TimeUnit.SECONDS);
-        var unusedEnds = settings.timers().scheduleWithFixedDelay(callers::endInvalid, 1, 1, TimeUnit.SECONDS);
-        return new GrpcServer(server, gate, health, core, arrivals, answers);
+        var unusedEnds = settings.timers()
+                .scheduleWithFixedDelay(
+                        callers::endInvalid, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        return new GrpcServer(server, gate, callers, health, core, arrivals, answers);
     }
 
     private static boolean isMember(@Nullable BrokerEntry entry, ClientCertificate shown) {
@@ -305,8 +316,9 @@ public final class GrpcServer {
         return answers.bytes();
     }
 
-    /** Sets the status that gRPC's health service reports. */
+    /** Sets the status that gRPC's health service reports. The first call ends the broker's start. */
     public void serving(boolean isServing) {
+        callers.started();
         health.setStatus(
                 HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
                 isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);

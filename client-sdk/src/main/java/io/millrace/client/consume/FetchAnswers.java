@@ -143,7 +143,7 @@ record FetchAnswers(
     }
 
     private void onLost(FetchLane lane, PartitionFetch partition, Fault why, long now) {
-        if (why.code() == ErrorCode.UNSUPPORTED_VERSION) {
+        if (why.code() == ErrorCode.UNSUPPORTED_VERSION || why.code() == ErrorCode.UNAUTHENTICATED) {
             onFault(lane, partition, why, now);
         } else {
             tryLater(partition, why, now);

@@ -50,7 +50,9 @@ public final class JobLoop {
             ErrorCode.UNKNOWN_QUEUE,
             ErrorCode.INVALID_QUEUE_NAME,
             ErrorCode.INVALID_REQUEST,
-            ErrorCode.UNSUPPORTED_VERSION);
+            ErrorCode.UNSUPPORTED_VERSION,
+            ErrorCode.UNAUTHENTICATED,
+            ErrorCode.NOT_AUTHORIZED);
 
     private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

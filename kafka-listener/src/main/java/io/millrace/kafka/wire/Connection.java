@@ -255,9 +255,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
             return;
         }
         if (!Api.needsNoLogin(frame.apiKey())) {
-            if (!login.isOpen()) {
+            // A member that has just left its group with its login would otherwise begin to join again.
+            if (!login.isOpen() || login.isRevoked()) {
                 frame.grant().close();
-                refuse(context, "the client has not logged in, and security is on");
+                refuse(
+                        context,
+                        login.isOpen() ? "its login has ended" : "the client has not logged in, and security is on");
                 return;
             }
             login.used();

@@ -1,5 +1,6 @@
 package io.millrace.kafka.wire;
 
+import io.millrace.broker.login.Logins;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
@@ -25,7 +26,10 @@ final class LoginWatch {
     void follow() {
         if (timer == null && !login.caller().user().isEmpty()) {
             login.completed(connection);
-            timer = connection.eventLoop().scheduleWithFixedDelay(this::check, 1, 1, TimeUnit.SECONDS);
+            timer = connection
+                    .eventLoop()
+                    .scheduleWithFixedDelay(
+                            this::check, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

@@ -51,6 +51,7 @@ public final class Callers implements ServerInterceptor {
     private final UnreadyCalls unready;
     private final PendingLogins pending;
     private final Set<OpenStream> streams = ConcurrentHashMap.newKeySet();
+    private volatile boolean isStarting = true;
 
     /**
      * @param isMember whether a broker with this certificate may make calls for its clients
@@ -67,6 +68,11 @@ public final class Callers implements ServerInterceptor {
         this.logins = logins;
         this.isMember = isMember;
         this.errors = errors;
+    }
+
+    /** Makes refusals of logins final. Before, the broker may lack the newest users and tokens, so clients should retry. */
+    public void started() {
+        isStarting = false;
     }
 
     /** Returns the filter that reads the certificate of each connection once. It must be registered at the server. */
@@ -110,7 +116,13 @@ public final class Callers implements ServerInterceptor {
                         .asException();
             }
         } catch (FaultException e) {
-            call.close(Errors.described(e.fault()), errors.trailers(e.fault()));
+            Fault fault = isStarting && e.fault().code() == ErrorCode.UNAUTHENTICATED
+                    ? Fault.of(
+                            ErrorCode.SHARD_UNAVAILABLE,
+                            "",
+                            "The broker is starting, and may not know the login yet. Try again.")
+                    : e.fault();
+            call.close(Errors.described(fault), errors.trailers(fault));
             return new ServerCall.Listener<>() {};
         }
         if (!caller.user().isEmpty()) {
