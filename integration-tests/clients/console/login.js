@@ -1,8 +1,9 @@
 // Logs in to the console of a secured broker as a person would, and takes pictures: light, dark, and as on a phone.
 //
-//   node login.js https://localhost:7071 /tmp/pictures ann PASSWORD-FILE bob
+//   node login.js https://localhost:7071 /tmp/pictures ann PASSWORD-FILE bob http://localhost:8071
 //
-// ann is an administrator; bob has the same password, and may read the topic orders.
+// ann is an administrator; bob has the same password, and may read the topic orders. The last argument is the console
+// of an open broker. Both consoles must refuse other sites.
 
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
@@ -10,8 +11,9 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
+import { refusesOthers, SECOND_NAME_OPTIONS } from './other-sites.js';
 
-const [base, pictures, ann, passwordFile, bob] = process.argv.slice(2);
+const [base, pictures, ann, passwordFile, bob, openBase] = process.argv.slice(2);
 const password = (await readFile(passwordFile, 'utf8')).trim();
 const axe = await readFile(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 mkdirSync(pictures, { recursive: true });
@@ -81,8 +83,21 @@ async function everyStep(browser, look) {
   console.log(`${look}: login, wrong password, end of the login and logout work`);
 }
 
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'] });
+async function otherSites(browser) {
+  const context = await browser.newContext({ ignoreHTTPSErrors: true });
+  const page = await context.newPage();
+  await page.goto(base);
+  await logIn(page, ann, password);
+  await page.getByRole('button', { name: 'Log out' }).waitFor();
+  await refusesOthers(page, base);
+  await page.goto(openBase);
+  await refusesOthers(page, openBase);
+  await context.close();
+}
+
+const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox', ...SECOND_NAME_OPTIONS] });
 try {
+  await otherSites(browser);
   for (const look of Object.keys(LOOKS)) await everyStep(browser, look);
   console.log('the login works');
 } finally {
