@@ -1,5 +1,5 @@
 #!/bin/bash
-# Shows, with a figure or an answer for each point, what a secured broker allows and refuses. Runs for about ten minutes on two cores.
+# Shows, with a figure or an answer for each point, what a secured broker allows and refuses. Runs for about a quarter of an hour on two cores.
 #
 #   integration-tests/show/security.sh               every point
 #   integration-tests/show/security.sh --only LIST   these points alone, such as 1,4
@@ -7,6 +7,7 @@
 #
 # Point 6 needs Chromium, and 'npm ci' in integration-tests/clients/console. The brokers listen on loopback, on free ports.
 # Point 14 needs root: its brokers are in network namespaces, which it makes and removes.
+# For point 16 the variable PYTHON can name a Python with librdkafka 2.2 or later, which renews a login without a new connection.
 #
 # Ends with exit code 0 only where every point held.
 set -uo pipefail
@@ -17,7 +18,7 @@ while [ $# -gt 0 ]; do
   case "$1" in
     --only) ONLY=",${2:?--only needs numbers},"; shift ;;
     --long) LONG=1 ;;
-    *) sed -n '2,11p' "$0"; exit 2 ;;
+    *) sed -n '2,12p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -156,12 +157,16 @@ if wanted 5; then
 fi
 
 if wanted 6; then
-  title "6. The console's login in a browser: light, dark and on a phone"
+  title "6. The console's login in a browser: light, dark and on a phone; other sites"
   if [ -d integration-tests/clients/console/node_modules ] && command -v chromium > /dev/null; then
-    (cd integration-tests/clients/console && node login.js "https://localhost:$HTTP" "$OUT/pictures" ann "$OUT/password" bob) > "$OUT/browser.txt" 2>&1
+    secured_port=$PORT secured_http=$HTTP
+    start open-console
+    open_console="http://localhost:$HTTP" PORT=$secured_port HTTP=$secured_http
+    (cd integration-tests/clients/console && node login.js "https://localhost:$HTTP" "$OUT/pictures" ann "$OUT/password" bob "$open_console") > "$OUT/browser.txt" 2>&1
     found=$?
+    kill "${PIDS[-1]}" && unset 'PIDS[-1]'
     tail -n 12 "$OUT/browser.txt" | sed 's/^/  /'
-    verdict $found "login, wrong password, end of the login, logout"
+    verdict $found "login, wrong password, end of the login, logout; other sites, a second name and a proxy are refused"
   else
     verdict 1 "Chromium or the script's packages are not installed"
   fi
@@ -309,6 +314,20 @@ if [ -n "$LONG" ] && wanted 15; then
   kill "${PIDS[@]}" 2> /dev/null; wait; PIDS=()
   (unset MILLRACE_HEAP; benchmarks/tls.py)
   verdict $? "at most 15 % less throughput, and a median at most 10 % higher"
+fi
+
+if wanted 16; then
+  title "16. Our clients, librdkafka, kcat, pika and grpcio: renewed tokens, revoked logins, and one rule for all; -Dmillrace.minutes=10 renews for longer"
+  tests "no partition moves, all clients end, and all answers are equal" '^(renewed|revoked|one rule):|Tests run:.*IT$' integration-tests "" SecuredClientsIT \
+    "-Dmillrace.python=${PYTHON:-/usr/bin/python3}"
+  slowest="$(sed -n 's/^revoked: .*: \([0-9]*\) ms$/\1/p' "$OUT/tests.txt" | sort -n | tail -n 1)"
+  [ -n "$slowest" ] && [ "$slowest" -le 1000 ]
+  verdict $? "a revocation takes effect within a second: at most ${slowest:-?} ms"
+fi
+
+if wanted 17; then
+  title "17. A backup from before the cluster was secured is restored; the metadata stream of a removed broker"
+  tests "the broker accepts no plain text, and joins; the stream ends" 'Tests run:.*Test$' broker-node MissedChangeTest,MetadataWatchersTest ""
 fi
 
 title "Result"

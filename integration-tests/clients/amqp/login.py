@@ -10,19 +10,24 @@ from pathlib import Path
 
 import pika
 
-port, authorities, first, second, *mechanism = sys.argv[1:]
-context = ssl.create_default_context(cafile=authorities)
-credentials: pika.PlainCredentials | pika.credentials.ExternalCredentials
-if mechanism:
-    context.load_cert_chain(first, second)
-    credentials = pika.credentials.ExternalCredentials()
-else:
-    credentials = pika.PlainCredentials(first, Path(second).read_text().strip())
-parameters = pika.ConnectionParameters(
-    "localhost", int(port), credentials=credentials, ssl_options=pika.SSLOptions(context, "localhost")
-)
-try:
-    pika.BlockingConnection(parameters).close()
-    print("accepted")
-except pika.exceptions.AMQPConnectionError as error:
-    print("refused:", type(error).__name__)
+
+def connect(port: str, authorities: str, first: str, second: str, *mechanism: str) -> pika.BlockingConnection:
+    context = ssl.create_default_context(cafile=authorities)
+    credentials: pika.PlainCredentials | pika.credentials.ExternalCredentials
+    if mechanism:
+        context.load_cert_chain(first, second)
+        credentials = pika.credentials.ExternalCredentials()
+    else:
+        credentials = pika.PlainCredentials(first, Path(second).read_text().strip())
+    tls = pika.SSLOptions(context, "localhost")
+    return pika.BlockingConnection(
+        pika.ConnectionParameters("localhost", int(port), credentials=credentials, ssl_options=tls)
+    )
+
+
+if __name__ == "__main__":
+    try:
+        connect(*sys.argv[1:]).close()
+        print("accepted")
+    except pika.exceptions.AMQPConnectionError as error:
+        print("refused:", type(error).__name__)
