@@ -42,7 +42,7 @@ TURNS = [
     Turn("median at 5 MB/s, ms", "produce", 2.5, 5),
     Turn("median at 30 MB/s, ms", "produce", 2.5, 30),
 ]
-WARM_UP = [Turn("", "produce", 8, 30), Turn("", "produce", 6), *[Turn("", "replay", 3)] * 4]
+WARM_UP = [Turn("", "produce", 8, 30), Turn("", "produce", 4), Turn("", "replay", 10)]
 
 
 @dataclass(frozen=True)
