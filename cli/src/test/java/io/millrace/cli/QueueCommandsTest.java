@@ -44,6 +44,11 @@ class QueueCommandsTest {
                 .isEqualTo("created queue " + queue + " on topic " + topic + "\n");
         assertThat(run(millrace, 5, "queue", "create", queue, "--topic", topic)).isEmpty();
         assertThat(run(millrace, 0, "queue", "list")).contains(queue, topic, "live");
+        assertThat(run(millrace, 0, "consume", "--queue", queue).lines())
+                .containsExactlyInAnyOrder("to ada", "to bob", "to cid");
+        run(millrace, 2, "consume", topic, "--queue", queue);
+        run(millrace, 2, "consume");
+        run(millrace, 6, "consume", "--queue", "absent");
 
         String script = "read line; echo \"$MILLRACE_KEY $line $MILLRACE_HEADER_source_page $MILLRACE_ATTEMPT\";"
                 + " [ $MILLRACE_KEY != bob ] || exit 65; [ $MILLRACE_KEY != cid ] || [ $MILLRACE_ATTEMPT = 2 ]";

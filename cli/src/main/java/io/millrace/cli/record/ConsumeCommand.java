@@ -42,7 +42,8 @@ import picocli.CommandLine.Parameters;
             "  millrace consume flights --max 10",
             "  millrace consume flights --from time:2001-01-08T00:00Z --format json | jq .value.delay",
             "  millrace consume flights --partition 3 --from offset:1000 --max 1",
-            "  millrace consume orders --group billing --follow"
+            "  millrace consume orders --group billing --follow",
+            "  millrace consume --queue task_queue"
         })
 public final class ConsumeCommand extends ClientCommand {
     enum Format {
@@ -56,8 +57,15 @@ public final class ConsumeCommand extends ClientCommand {
         }
     }
 
-    @Parameters(paramLabel = "TOPIC", description = "What to read.")
+    @Parameters(paramLabel = "TOPIC", arity = "0..1", description = "What to read.")
     private String topic = "";
+
+    @Option(
+            names = "--queue",
+            paramLabel = "NAME",
+            description =
+                    "Instead of TOPIC: the topic of this queue, with finished messages too. Its workers lose nothing.")
+    private @Nullable String queue;
 
     @Option(
             names = "--from",
@@ -116,6 +124,10 @@ public final class ConsumeCommand extends ClientCommand {
 
     @Override
     protected void check() {
+        if (topic.isEmpty() == (queue == null)) {
+            throw usage(
+                    queue == null ? "Missing required parameter: 'TOPIC'" : "Give either TOPIC or --queue, not both");
+        }
         try {
             start = zone.place(from);
         } catch (IllegalArgumentException e) {
@@ -148,6 +160,9 @@ public final class ConsumeCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) throws Exception {
+        if (queue != null) {
+            topic = client.queues().describe(queue).queue().topic();
+        }
         List<TopicPartition> chosen = chosen(client);
         try (Consumer consumer = client.newConsumer()) {
             Map<TopicPartition, Long> positions = begin(client, consumer, chosen);
