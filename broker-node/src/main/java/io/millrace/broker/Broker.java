@@ -248,7 +248,6 @@ public final class Broker implements AutoCloseable {
             activate(joined, own, copying, view, wiring);
         }
         core.queues().dispatch().changed(); // the queues were not notified of leaders elected before they existed
-        readiness.by(new BrokerReadiness(config.cluster().brokerId(), own, core.partitions(), active)::look);
         metrics(metrics, core, own);
 
         History history = new History();
@@ -279,6 +278,8 @@ public final class Broker implements AutoCloseable {
         List<BrokerEntry.Listener> more = startFrontEnds(
                 core, new Surroundings(health(own), metrics, tls, blocking, readers, timers, environment.nanos()));
         sample(core, metrics, history, parts.timers("samples"));
+        // Only now: a script that waits for /readyz finds every port open, and the administrator's token written.
+        readiness.by(new BrokerReadiness(config.cluster().brokerId(), own, core.partitions(), active)::look);
 
         register(wiring.metadata(), directory, tls.level(), more);
         background.completeQueues(core, changes);
