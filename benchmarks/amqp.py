@@ -2,8 +2,9 @@
 """Runs PerfTest, RabbitMQ's load program, against queues of Millrace and quorum queues of RabbitMQ in turn.
 
 One producer with confirms and ten consumers share a queue of persistent 1 KiB messages. Each system has three brokers,
-and the clients are connected to all of them. Prints a line for each prefetch and figure, beside the aim. Ends with exit
-code 0 only where every aim is met.
+and the clients are connected to all of them. Each round starts new brokers, and PerfTest picks the broker of each
+client at random. Prints the median of the rounds for each prefetch and figure, beside the aim. Ends with exit code 0
+only where every aim is met.
 """
 from __future__ import annotations
 
@@ -76,9 +77,16 @@ def measure(system: str, options: argparse.Namespace) -> dict[int, Figures]:
     environment = {**os.environ, "MR_BENCH_HOME": HOME, "AMQP": "1"}
     try:
         subprocess.run([os.path.join(folder, "up.sh")], env=environment, check=True, stdin=subprocess.DEVNULL, stdout=sys.stderr)
-        return {prefetch: load(system, prefetch, options) for prefetch in options.only}
+        found = {prefetch: load(system, prefetch, options) for prefetch in options.only}
     finally:
         subprocess.run([os.path.join(folder, "down.sh")], env=environment, stdin=subprocess.DEVNULL, check=False)
+    for prefetch, one in found.items():
+        print(f"  {system}, prefetch {prefetch}: {one.rate:,.0f} messages/s, median latency {one.latency_millis:.1f} ms", flush=True)
+    return found
+
+
+def median(rounds: list[Figures]) -> Figures:
+    return Figures(statistics.median(one.rate for one in rounds), statistics.median(one.latency_millis for one in rounds))
 
 
 def show(what: str, ours: float, theirs: float, is_met: bool, aim: str) -> bool:
@@ -98,17 +106,19 @@ def main() -> None:
     parser.add_argument("harness", nargs="?", help="the folder of the benchmark harness, which starts RabbitMQ; without it, Millrace runs alone")
     parser.add_argument("--only", type=int, nargs="+", choices=list(AIMS), default=list(AIMS), metavar="PREFETCH", help="one prefetch alone")
     parser.add_argument("--unconfirmed", type=int, default=200, help="the number of messages that the producer sends ahead of their confirms")
-    parser.add_argument("--warm", type=int, default=60, help="seconds before each measurement, in which brokers and clients compile themselves")
+    parser.add_argument("--warm", type=int, default=30, help="seconds before each measurement, in which brokers and clients compile themselves")
     parser.add_argument("--seconds", type=int, default=20, help="seconds of each measurement")
+    parser.add_argument("--rounds", type=int, default=3, help="default: %(default)s")
     options = parser.parse_args()
     fetch()
-    ours = measure("millrace", options)
+    systems = list(PORTS) if options.harness else ["millrace"]
+    rounds = [[measure(system, options) for system in systems] for _ in range(options.rounds)]
     if not options.harness:
-        for prefetch, found in ours.items():
-            print(f"amqp: prefetch {prefetch}: {found.rate:,.0f} messages/s, median latency {found.latency_millis:.1f} ms", flush=True)
         return
-    theirs = measure("rabbitmq", options)
-    results = [compare(prefetch, ours[prefetch], theirs[prefetch]) for prefetch in options.only]
+    results = [
+        compare(prefetch, median([ours[prefetch] for ours, _ in rounds]), median([theirs[prefetch] for _, theirs in rounds]))
+        for prefetch in options.only
+    ]
     sys.exit(0 if all(results) else 1)
 
 
