@@ -16,6 +16,7 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.Subscription;
 import io.millrace.error.ErrorCode;
+import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.SecuredBroker;
 import io.millrace.it.cluster.SecuredBroker.Login;
 import io.millrace.it.load.Program;
@@ -98,6 +99,33 @@ final class SecuredClientsIT {
         for (AutoCloseable each : opened) {
             each.close();
         }
+    }
+
+    @Test
+    void aCertificateReplacesAStoredLogin(@TempDir Path home) throws Exception {
+        CliTool cli = CliTool.in(home, "");
+        Path password = Files.writeString(home.resolve("password"), "correct horse battery");
+        Login certified = broker.user("certified", Access.Method.CERTIFICATE);
+        broker.run(broker.command(broker.administrator(), "user", "create", "stored", "--password-file=" + password));
+        String[] whoami = {"whoami", "--bootstrap", broker.bootstrap(), "--ca", broker.authorities()};
+        cli.run("login", "--user=stored", "--password-file=" + password, whoami[1], whoami[2], whoami[3], whoami[4]);
+        assertThat(cli.run(whoami).lines()).containsExactly("stored");
+
+        assertThat(cli.run(broker.command(certified, "whoami").toArray(String[]::new))
+                        .lines())
+                .containsExactly("certified");
+        CliTool.Run both = cli.run(
+                broker.command(certified, "whoami", "--token-file=" + password).toArray(String[]::new));
+        assertThat(both.exitCode()).isEqualTo(2);
+        assertThat(both.err()).contains("--cert and --token-file both name a login");
+
+        cli.run(broker.command(certified, "context", "set", "billing").toArray(String[]::new));
+        assertThat(cli.run("whoami", "--context=billing", "--ca", broker.authorities())
+                        .lines())
+                .containsExactly("certified");
+
+        cli.run(broker.command(certified, "logout").toArray(String[]::new));
+        assertThat(cli.run(whoami).lines()).containsExactly("stored");
     }
 
     @Test

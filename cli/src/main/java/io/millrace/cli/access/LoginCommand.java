@@ -40,6 +40,10 @@ public final class LoginCommand extends ClientCommand {
         Access.Login login = client.access().login(user, password.read(terminal, user, false));
         file(terminal).set(connection.target(terminal).bootstrap(), login.token());
         terminal.err().println("logged in as " + user + " until " + login.expires());
+        if (connection.namesLogin(terminal)) {
+            terminal.err()
+                    .println("commands with a certificate or a token file, such as this one, do not use the login");
+        }
         return ExitCode.OK;
     }
 

@@ -19,7 +19,9 @@ public final class LogoutCommand extends ClientCommand {
         } catch (InvalidRequestException e) {
             terminal.err().println("the login had ended already");
         }
-        LoginCommand.file(terminal).set(connection.target(terminal).bootstrap(), null);
+        if (!connection.namesLogin(terminal)) {
+            LoginCommand.file(terminal).set(connection.target(terminal).bootstrap(), null);
+        }
         return ExitCode.OK;
     }
 }

@@ -101,8 +101,10 @@ public final class ConnectionOptions {
 
     /** Returns what sets the token to log in with, if there is one. */
     private UnaryOperator<ClientConfig.Builder> login(Terminal terminal, Target found) {
-        String variable = terminal.environment().getOrDefault("MILLRACE_TOKEN_FILE", "");
-        Path file = tokenFile != null || variable.isEmpty() ? tokenFile : Path.of(variable);
+        Path file = tokenFile(terminal);
+        if (file == null && hasCertificate()) {
+            return builder -> builder; // the broker would prefer a stored login to the certificate
+        }
         try {
             if (file != null) {
                 var unused = Files.readString(file); // the message of this method says more
@@ -116,6 +118,24 @@ public final class ConnectionOptions {
         } catch (IOException e) {
             throw new CliException(ExitCode.FAILURE, "the token cannot be read: " + e, e);
         }
+    }
+
+    private @Nullable Path tokenFile(Terminal terminal) {
+        if (tokenFile != null && tls.hasCertificate()) {
+            throw new CliException(ExitCode.USAGE, "--cert and --token-file both name a login: give one of them");
+        }
+        String variable = terminal.environment().getOrDefault("MILLRACE_TOKEN_FILE", "");
+        return tokenFile != null || tls.hasCertificate() || variable.isEmpty() ? tokenFile : Path.of(variable);
+    }
+
+    private boolean hasCertificate() {
+        return secured != null && secured.certificate() != null;
+    }
+
+    /** Returns whether an option, a variable or the context names a login, which replaces that of 'millrace login'. */
+    public boolean namesLogin(Terminal terminal) {
+        var unused = target(terminal);
+        return hasCertificate() || tokenFile(terminal) != null;
     }
 
     private MillraceClient open(

@@ -24,7 +24,7 @@ public final class TlsOptions {
     @Option(
             names = "--cert",
             paramLabel = "FILE",
-            description = "With TLS: a certificate to log in with. Needs --cert-key.")
+            description = "With TLS: a certificate to log in with, instead of a token. Needs --cert-key.")
     private @Nullable Path certificate;
 
     @Option(names = "--cert-key", paramLabel = "FILE", description = "The private key of --cert.")
@@ -36,6 +36,11 @@ public final class TlsOptions {
             description = "With TLS: a name in the brokers' certificates, if you connect to another one. Those of"
                     + " 'millrace cert create' have the name millrace. Else the variable MILLRACE_SERVER_NAME.")
     private @Nullable String serverName;
+
+    /** Returns whether the options name a certificate to log in with. */
+    boolean hasCertificate() {
+        return certificate != null;
+    }
 
     /**
      * Returns how to use TLS; null: the connections are not encrypted.
@@ -58,8 +63,10 @@ public final class TlsOptions {
         String name = environment.getOrDefault("MILLRACE_SERVER_NAME", "");
         TlsConfig base = context;
         if (authorities != null || !file.isEmpty()) {
-            base = TlsConfig.of((authorities == null ? Path.of(file) : authorities).toAbsolutePath())
-                    .withServerName(context == null ? "" : context.serverName());
+            Path trusted = (authorities == null ? Path.of(file) : authorities).toAbsolutePath();
+            base = context == null
+                    ? TlsConfig.of(trusted)
+                    : new TlsConfig(trusted, context.certificate(), context.key(), context.serverName());
         } else if (base == null && (tls || serverName != null || !name.isEmpty())) {
             base = TlsConfig.standard();
         }

@@ -63,7 +63,7 @@ public final class CliTool {
                 false,
                 false,
                 false,
-                Map.of(),
+                Map.of("XDG_CONFIG_HOME", home.resolve("config").toString()),
                 System::nanoTime,
                 null);
         int exitCode = Main.run(terminal, withBootstrap(arguments));
