@@ -58,13 +58,15 @@ final class Overlay implements Rows, RowSource {
     /** Visits every change, ordered by family and key. */
     void forEach(Changes visitor) {
         ranges.forEach((family, all) -> all.forEach(range -> visitor.deleteRange(family, range.from(), range.to())));
-        changes.forEach((family, rows) -> rows.forEach((key, value) -> {
-            if (value == DELETED) {
-                visitor.delete(family, key);
-            } else {
-                visitor.put(family, key, value);
+        for (Map.Entry<Family, NavigableMap<byte[], byte[]>> family : changes.entrySet()) {
+            for (Map.Entry<byte[], byte[]> row : family.getValue().entrySet()) {
+                if (row.getValue() == DELETED) {
+                    visitor.delete(family.getKey(), row.getKey());
+                } else {
+                    visitor.put(family.getKey(), row.getKey(), row.getValue());
+                }
             }
-        }));
+        }
     }
 
     /** Returns whether this overlay changes the row. */

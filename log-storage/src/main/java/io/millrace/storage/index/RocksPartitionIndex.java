@@ -32,6 +32,7 @@ final class RocksPartitionIndex implements PartitionIndex {
     private final RocksStore store;
     private final FailStop failStop;
     private final WriteBatch batch = new WriteBatch();
+    private final RowCache cache = new RowCache();
     private final AtomicBoolean failed = new AtomicBoolean();
     private final Object flushing = new Object();
     private volatile AppliedMark applied;
@@ -62,7 +63,7 @@ final class RocksPartitionIndex implements PartitionIndex {
         }
         checkWritable();
         RocksSource source = store.latest();
-        OverlayTransaction transaction = new OverlayTransaction(source, new OverlayTransaction.Owner() {
+        OverlayTransaction transaction = new OverlayTransaction(cache.over(source), new OverlayTransaction.Owner() {
             @Override
             public void checkOpen() {
                 // The store itself rejects reads and the commit.
@@ -190,6 +191,8 @@ final class RocksPartitionIndex implements PartitionIndex {
         } catch (RocksDBException e) {
             throw fail(RocksErrors.of("Writing the index", e));
         }
+        changes.forEach(cache);
+        cache.delete(Family.META, MetaRows.MARK_KEY);
         applied = mark;
         commitsDone = number;
     }

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Tail {
     private static final int BLOCK = FileOps.ALIGNMENT;
+    private static final byte[] ZEROS = new byte[BLOCK];
 
     private final int segmentBytes;
     private final int residentChunks;
@@ -317,8 +318,8 @@ final class Tail {
     }
 
     private static void zero(ByteBuffer memory, int from, int count) {
-        for (int i = from; i < from + count; i++) {
-            memory.put(i, (byte) 0);
+        for (int done = 0; done < count; done += ZEROS.length) {
+            memory.put(from + done, ZEROS, 0, Math.min(ZEROS.length, count - done));
         }
     }
 
