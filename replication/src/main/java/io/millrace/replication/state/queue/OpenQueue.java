@@ -139,7 +139,7 @@ final class OpenQueue {
             bits.dropBelow(mark.low(), low);
             mark = mark.withBounds(low, mark.horizon());
         }
-        if (!mark.equals(before)) {
+        if (mark.horizon() != before.horizon() || mark.low() != before.low() || !mark.equals(before)) {
             QueueRows.put(rows, keys, mark);
         }
     }

@@ -27,6 +27,8 @@ import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueChange.Retired;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,15 +224,15 @@ public final class QueueChangeCodec {
     }
 
     private static @Nullable QueueChange settle(SettleRecords in) {
-        boolean isKnown = in.getSettlementsList().stream()
-                .allMatch(one -> Kind.of(one.getKindValue()) != null && one.getFrom() < one.getTo());
-        return isKnown
-                ? new QueueChange.Settle(
-                        in.getSettlementsList().stream()
-                                .map(QueueChangeCodec::settlement)
-                                .toList(),
-                        in.getMaxFailures())
-                : null;
+        List<Settlement> all = new ArrayList<>(in.getSettlementsCount());
+        for (io.millrace.internal.v1.Settlement one : in.getSettlementsList()) {
+            Kind kind = Kind.of(one.getKindValue());
+            if (kind == null || one.getFrom() >= one.getTo()) {
+                return null;
+            }
+            all.add(settlement(kind, one));
+        }
+        return new QueueChange.Settle(all, in.getMaxFailures());
     }
 
     private static io.millrace.internal.v1.Settlement settlement(Settlement one) {
@@ -250,11 +252,7 @@ public final class QueueChangeCodec {
         return out.build();
     }
 
-    private static Settlement settlement(io.millrace.internal.v1.Settlement in) {
-        Kind kind = Kind.of(in.getKindValue());
-        if (kind == null) {
-            throw new AssertionError("looked at before");
-        }
+    private static Settlement settlement(Kind kind, io.millrace.internal.v1.Settlement in) {
         return new Settlement(
                 kind,
                 in.getFrom(),

@@ -119,6 +119,9 @@ public final class QueueRows {
      * mark.
      */
     public static long firstUnsettled(Rows rows, int partition, UUID queue, long from) {
+        if (!settled(rows, partition, queue, from).get((int) (from % CHUNK))) {
+            return from; // the usual case, in which a scan costs several times as much
+        }
         QueueKeys keys = new QueueKeys(partition, queue);
         long[] next = {from};
         rows.scan(Family.QUEUE, keys.bits(from / CHUNK), keys.bits(-1), (key, value) -> {
