@@ -21,6 +21,7 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,13 +61,14 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
                 Math.max(1, Runtime.getRuntime().availableProcessors() / 4), NioIoHandler.newFactory());
         int self = config.cluster().brokerId();
-        RemoteQueues others = config.peers().seeds().isEmpty()
+        RemoteQueues others = config.peers().isStandalone()
                 ? null
                 : new RemoteQueues(
                         self,
                         core.partitions(),
                         limits.maxBatchBytes(),
                         around.tls().peers(),
+                        loops,
                         core.logins(),
                         around.nanos());
         QueueWays ways = new QueueWays(core, others, around.calls(), around.nanos());
@@ -89,28 +92,38 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 loops,
                 services,
                 new ConnectionLimit("AMQP", limits.connections(), limits.connectionsPerAddress(), around.nanos()));
+        FrontEnd running = new Running(server, others, loops);
         queues.deleteAbandoned();
-        listen(config, core.clientLogins().isRequired(), server);
+        try {
+            listen(config, core.clientLogins().isRequired(), server);
+        } catch (FaultException e) {
+            running.stop(Duration.ZERO);
+            throw e;
+        }
         repeat(around, publisher::tidy, TIDY_PAUSE);
         repeat(around, care::deleteUnused, LOOK_PAUSE);
         repeat(around, publisher::reportExpiring, LOOK_PAUSE);
         around.metrics().gauge("millrace.amqp.connections", "Connections of AMQP clients", server::connections);
         around.metrics()
                 .counter("millrace.amqp.late.acks", "Acks of AMQP clients whose leases had ended", server::lateAcks);
-        return new FrontEnd() {
-            @Override
-            public List<BrokerEntry.Listener> listeners() {
-                return List.of();
-            }
+        return running;
+    }
 
-            @Override
-            public void stop(Duration grace) {
-                server.close();
-                if (others != null) {
-                    others.close();
-                }
+    /** @param others null: the broker is standalone */
+    private record Running(AmqpServer server, @Nullable RemoteQueues others, EventLoopGroup loops) implements FrontEnd {
+        @Override
+        public List<BrokerEntry.Listener> listeners() {
+            return List.of();
+        }
+
+        @Override
+        public void stop(Duration grace) {
+            server.close();
+            if (others != null) {
+                others.close();
             }
-        };
+            loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
+        }
     }
 
     private static void repeat(Surroundings around, Runnable task, Duration pause) {
@@ -129,7 +142,6 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
             return;
         }
         if (amqp.isRequired()) {
-            server.close();
             throw Fault.of(
                             ErrorCode.PORT_IN_USE,
                             "port/" + amqp.port(),

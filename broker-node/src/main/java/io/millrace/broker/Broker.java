@@ -285,7 +285,7 @@ public final class Broker implements AutoCloseable {
         background.completeQueues(core, changes);
         BackgroundWork.reconcile(core, own, timers);
         BackgroundWork.copyDeadLetters(core.queues().deadLetters(), parts.timers("dead-letters"));
-        grpc.serving(true);
+        grpc.started();
         ActiveMember member = active;
         if (member != null) {
             member.serving();
@@ -358,7 +358,7 @@ public final class Broker implements AutoCloseable {
     }
 
     private boolean isMember() {
-        return !config.peers().seeds().isEmpty();
+        return !config.peers().isStandalone();
     }
 
     /** Checks the mode of the data directory: it belongs either to a standalone broker or to a member, for ever. */

@@ -234,7 +234,7 @@ final class CoreParts {
             return null;
         }
         Leaders leaders = new Leaders(
-                self, partitions, Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()), joined.tls());
+                self, partitions, Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()), joined.tls(), null);
         joined.onSilent(leaders::silent);
         return new Forwarding(self, leaders, environment.nanos());
     }

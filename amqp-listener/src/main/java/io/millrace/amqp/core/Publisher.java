@@ -10,7 +10,6 @@ import io.millrace.error.Fault;
 import io.netty.channel.EventLoopGroup;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -61,19 +60,16 @@ public final class Publisher {
      *
      * @param stored called once, on any thread, when all queues have the message, or with the first fault
      */
-    public void publish(
-            Collection<AmqpQueue> queues, Message message, Properties read, Consumer<@Nullable Fault> stored) {
+    public void publish(List<AmqpQueue> queues, Message message, Properties read, Consumer<@Nullable Fault> stored) {
+        if (queues.size() == 1) {
+            publish(queues.get(0), message, read, stored);
+            return;
+        }
         AtomicInteger open = new AtomicInteger(queues.size());
         AtomicReference<@Nullable Fault> first = new AtomicReference<>();
         for (AmqpQueue queue : queues) {
             publish(queue, message, read, fault -> {
-                if (fault != null && ways.exists(queue)) { // a deleted queue has dropped its messages
-                    first.compareAndSet(null, fault);
-                }
-                if (read.expiration() != null
-                        && !queue.entry().settings().limits().areSet()) {
-                    expiring.put(queue.topic().id(), queue);
-                }
+                first.compareAndSet(null, fault);
                 if (open.decrementAndGet() == 0) {
                     stored.accept(first.get());
                 }
@@ -89,13 +85,44 @@ public final class Publisher {
      */
     private void publish(AmqpQueue queue, Message message, Properties read, Consumer<@Nullable Fault> stored) {
         UUID topic = queue.topic().id();
-        BatchSender sender = senders.computeIfAbsent(
-                topic, id -> new BatchSender(new QueueTopic(queue.topic()), batchMemory, loops.next(), clock, nanos));
+        BatchSender sender = sender(queue.topic());
+        Outcome outcome = new Outcome(queue, read.expiration() != null, stored);
         if (queue.declared().refusesSurplus()) {
             guards.computeIfAbsent(topic, id -> new LengthGuard(queue, ways, loops.next(), calls))
-                    .add(done -> sender.add(message.body(), message.headers(queue, read), done), stored);
+                    .add(done -> sender.add(message.body(), message.headers(queue, read), done), outcome);
         } else {
-            sender.add(message.body(), message.headers(queue, read), stored);
+            sender.add(message.body(), message.headers(queue, read), outcome);
+        }
+    }
+
+    private BatchSender sender(Topic topic) {
+        BatchSender known = senders.get(topic.id());
+        return known != null
+                ? known
+                : senders.computeIfAbsent(
+                        topic.id(),
+                        id -> new BatchSender(new QueueTopic(topic), batchMemory, loops.next(), clock, nanos));
+    }
+
+    /** Receives the result of one message in one queue. */
+    private final class Outcome implements Consumer<@Nullable Fault> {
+        private final AmqpQueue queue;
+        private final boolean expires;
+        private final Consumer<@Nullable Fault> stored;
+
+        Outcome(AmqpQueue queue, boolean expires, Consumer<@Nullable Fault> stored) {
+            this.queue = queue;
+            this.expires = expires;
+            this.stored = stored;
+        }
+
+        @Override
+        public void accept(@Nullable Fault fault) {
+            if (expires && !queue.entry().settings().limits().areSet()) {
+                expiring.put(queue.topic().id(), queue);
+            }
+            stored.accept(
+                    fault == null || ways.exists(queue) ? fault : null); // a deleted queue has dropped its messages
         }
     }
 

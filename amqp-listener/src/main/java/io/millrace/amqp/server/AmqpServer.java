@@ -28,14 +28,12 @@ public final class AmqpServer implements AutoCloseable {
     private static final InetAddress IPV4 = address(127, 0, 0, 1);
     private static final InetAddress IPV6 = address(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    private final EventLoopGroup loops;
     private final ServerBootstrap bootstrap;
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final List<Channel> servers = new ArrayList<>();
     private final LongAdder lateAcks = new LongAdder();
 
     public AmqpServer(EventLoopGroup loops, Services services, ConnectionLimit limit) {
-        this.loops = loops;
         this.bootstrap = new ServerBootstrap()
                 .group(loops)
                 .channel(NioServerSocketChannel.class)
@@ -111,7 +109,6 @@ public final class AmqpServer implements AutoCloseable {
         connections.forEach(channel -> channel.eventLoop().execute(() -> stop(channel)));
         connections.newCloseFuture().awaitUninterruptibly(1, TimeUnit.SECONDS); // clients answer, and disconnect
         connections.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
-        loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
     }
 
     private static void stop(Channel channel) {

@@ -3,7 +3,10 @@ package io.millrace.amqp.server;
 import io.millrace.amqp.state.Confirms;
 import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.ServerMethod;
+import io.millrace.error.Fault;
 import io.netty.buffer.ByteBuf;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Tells the client of a channel with confirms which of its messages are stored. */
 final class ConfirmSender {
@@ -18,12 +21,19 @@ final class ConfirmSender {
         this.channel = channel;
     }
 
-    /** Returns the number of the next message. */
-    long next() {
-        return confirms.next();
+    /** Numbers the next message, and returns the receiver of its result: a fault, or null if it is stored. */
+    Consumer<@Nullable Fault> next() {
+        return new Numbered(this, confirms.next());
     }
 
-    void done(long number, boolean isStored) {
+    private record Numbered(ConfirmSender sender, long number) implements Consumer<@Nullable Fault> {
+        @Override
+        public void accept(@Nullable Fault fault) {
+            sender.done(number, fault == null);
+        }
+    }
+
+    private void done(long number, boolean isStored) {
         confirms.done(number, isStored);
         if (!isSending) {
             isSending = true;

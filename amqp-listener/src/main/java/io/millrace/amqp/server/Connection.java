@@ -253,7 +253,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void failed(int channel, int method, AmqpException why) {
+    /** Sends the protocol's reply to a method that has failed. */
+    void failed(int channel, int method, AmqpException why) {
         ClientChannel failed = channels.get(channel);
         if (failed == null || why.code().closesConnection()) {
             fail(why, method);

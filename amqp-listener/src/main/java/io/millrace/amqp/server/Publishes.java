@@ -33,6 +33,8 @@ final class Publishes {
     private final Outstanding outstanding;
     private final RouteCache routes;
     private final ContentAssembly assembly = new ContentAssembly();
+    private final Consumer<@Nullable Fault> withoutConfirm = this::storedWithoutConfirm;
+    private final Consumer<BodyMemory.Claim> onClaim = this::claimed;
     private BodyMemory.@Nullable Claim claim;
     private @Nullable ConfirmSender confirms;
 
@@ -105,15 +107,17 @@ final class Publishes {
         assembly.header(header.bodySize(), header.properties(), services.maxBodyBytes());
         connection.memory().check(header.bodySize());
         connection.hold();
-        connection.memory().claim(header.bodySize(), claimed -> {
-            if (isEnded) {
-                claimed.close();
-            } else {
-                claim = claimed;
-                poll();
-            }
-            connection.release();
-        });
+        connection.memory().claim(header.bodySize(), onClaim);
+    }
+
+    private void claimed(BodyMemory.Claim memory) {
+        if (isEnded) {
+            memory.close();
+        } else {
+            claim = memory;
+            poll();
+        }
+        connection.release();
     }
 
     void body(byte[] bytes) {
@@ -127,7 +131,11 @@ final class Publishes {
         if (content != null && held != null) {
             claim = null;
             held.arrived();
-            connection.attempt(channel, PUBLISH, () -> publish(content, held));
+            try {
+                publish(content, held);
+            } catch (AmqpException e) {
+                connection.failed(channel, PUBLISH, e);
+            }
         }
     }
 
@@ -156,13 +164,7 @@ final class Publishes {
             add(transaction, message);
             return;
         }
-        ConfirmSender numbering = confirms;
-        if (numbering == null) {
-            send(message, this::storedWithoutConfirm);
-        } else {
-            long number = numbering.next();
-            send(message, fault -> numbering.done(number, fault == null));
-        }
+        send(message, confirms == null ? withoutConfirm : confirms.next());
     }
 
     private void add(List<Routed> transaction, Routed message) {
@@ -202,11 +204,32 @@ final class Publishes {
                                 stored(content, message.read()),
                                 content.body()),
                         message.read(),
-                        fault -> connection.loop().execute(() -> {
-                            message.held().close();
-                            stored.accept(fault);
-                            outstanding.done(1);
-                        }));
+                        new InFlight(message.held(), stored));
+    }
+
+    /** A message whose queues have not answered yet. Their answer arrives on any thread. */
+    private final class InFlight implements Consumer<@Nullable Fault>, Runnable {
+        private final BodyMemory.Claim held;
+        private final Consumer<@Nullable Fault> stored;
+        private @Nullable Fault fault;
+
+        InFlight(BodyMemory.Claim held, Consumer<@Nullable Fault> stored) {
+            this.held = held;
+            this.stored = stored;
+        }
+
+        @Override
+        public void accept(@Nullable Fault answer) {
+            fault = answer;
+            connection.loop().execute(this);
+        }
+
+        @Override
+        public void run() {
+            held.close();
+            stored.accept(fault);
+            outstanding.done(1);
+        }
     }
 
     /** Sends the messages of the transaction. The future fails if one of them was not stored. */

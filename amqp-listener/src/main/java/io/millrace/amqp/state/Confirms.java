@@ -13,11 +13,14 @@ public final class Confirms {
         TOLD
     }
 
-    /** The results above {@link #toldTo}. */
+    /** The results above {@link #storedTo}. */
     private final SortedMap<Long, State> results = new TreeMap<>();
 
     private long last;
     private long toldTo;
+
+    /** The messages after {@link #toldTo} up to this one are stored. Most results arrive in order, and only raise it. */
+    private long storedTo;
 
     /**
      * A confirm for the client.
@@ -32,7 +35,11 @@ public final class Confirms {
     }
 
     public void done(long number, boolean isStored) {
-        results.put(number, isStored ? State.STORED : State.REFUSED);
+        if (isStored && number == storedTo + 1 && results.isEmpty()) {
+            storedTo++;
+        } else {
+            results.put(number, isStored ? State.STORED : State.REFUSED);
+        }
     }
 
     /** Returns the confirms that are due. Refusals come first, since a confirm of several messages may pass them. */
@@ -45,8 +52,9 @@ public final class Confirms {
             }
             return state;
         });
-        long lastStored = 0;
-        int stored = 0;
+        long lastStored = storedTo;
+        long stored = storedTo - toldTo;
+        toldTo = storedTo;
         while (!results.isEmpty() && results.firstKey() == toldTo + 1) {
             toldTo++;
             if (results.remove(toldTo) == State.STORED) {
@@ -54,6 +62,7 @@ public final class Confirms {
                 stored++;
             }
         }
+        storedTo = toldTo;
         if (stored > 0) {
             due.add(new Confirm(lastStored, stored > 1, true));
         }

@@ -8,9 +8,13 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod.Publish;
 import io.millrace.amqp.wire.Properties;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** What a channel remembers. */
@@ -101,6 +105,36 @@ final class ChannelStateTest {
         assertThat(confirms.take()).containsExactly(new Confirm(3, false, false), new Confirm(5, false, true));
         confirms.done(6, true);
         assertThat(confirms.take()).containsExactly(new Confirm(6, false, true));
+    }
+
+    @Test
+    void eachMessageGetsItsOwnResultWhateverTheOrder() {
+        for (long seed = 0; seed < 300; seed++) {
+            RandomGenerator random = new SplittableRandom(seed);
+            Confirms confirms = new Confirms();
+            List<Long> open = new ArrayList<>();
+            LongStream.range(0, 40).forEach(any -> open.add(confirms.next()));
+            Map<Long, Boolean> results = new HashMap<>();
+            Map<Long, Boolean> told = new HashMap<>();
+            while (!open.isEmpty()) {
+                long number = open.remove(random.nextInt(4) > 0 ? 0 : random.nextInt(open.size()));
+                boolean isStored = random.nextInt(8) > 0;
+                results.put(number, isStored);
+                confirms.done(number, isStored);
+                if (open.isEmpty() || random.nextInt(4) == 0) {
+                    confirms.take().forEach(confirm -> receive(confirm, told));
+                    assertThat(told).as("seed %d", seed).isEqualTo(results);
+                }
+            }
+        }
+    }
+
+    /** Notes a confirm as a client does. */
+    private static void receive(Confirm confirm, Map<Long, Boolean> told) {
+        assertThat(told.put(confirm.number(), confirm.isStored())).isNull();
+        if (confirm.multiple()) {
+            LongStream.range(1, confirm.number()).forEach(earlier -> told.putIfAbsent(earlier, confirm.isStored()));
+        }
     }
 
     @Test

@@ -33,7 +33,7 @@ public record BrokerConfig(
     public BrokerConfig {
         Settings.HTTP_PORT.check(httpPort);
         Settings.STOP_GRACE.check(stopGrace);
-        if (!peers.seeds().isEmpty()) {
+        if (!peers.isStandalone()) {
             checkPorts(listen.port(), httpPort, peers);
         }
     }
@@ -218,6 +218,11 @@ public record BrokerConfig(
         /** Returns the value for a standalone broker. */
         public static Peers none() {
             return new Peers(List.of(), "127.0.0.1", "", 7072, 7073, 7074);
+        }
+
+        /** Returns whether the broker is not a member of a cluster. */
+        public boolean isStandalone() {
+            return seeds.isEmpty();
         }
 
         /** Returns the host that other brokers connect to. */

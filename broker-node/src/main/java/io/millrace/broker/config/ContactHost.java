@@ -54,8 +54,7 @@ public final class ContactHost {
     public static boolean isLocal(BrokerConfig config) {
         BrokerConfig.Kafka kafka = config.kafka();
         return isLoopback(config.listen().host())
-                && (config.peers().seeds().isEmpty()
-                        || isLoopback(config.peers().host()))
+                && (config.peers().isStandalone() || isLoopback(config.peers().host()))
                 && (!kafka.isOn() || kafka.host().isEmpty() || isLoopback(kafka.host()));
     }
 

@@ -17,6 +17,9 @@ import io.millrace.broker.tls.PeerTls;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -38,6 +41,9 @@ public final class Leaders implements AutoCloseable {
     /** Maximum number of bytes of one call that the network may deliver before they are requested. */
     private static final int WINDOW_BYTES = 256 << 10;
 
+    /** With Netty's default of 64 KiB, a batch would take several writes to the socket. */
+    private static final WriteBufferWaterMark UNWRITTEN = new WriteBufferWaterMark(256 << 10, 1 << 20);
+
     private static final int MESSAGE_OVERHEAD_BYTES = 1 << 20;
 
     /**
@@ -50,6 +56,7 @@ public final class Leaders implements AutoCloseable {
     private final Partitions partitions;
     private final int maxMessageBytes;
     private final PeerTls tls;
+    private final @Nullable EventLoopGroup loops;
     private final Map<Way, Connection> connections = new ConcurrentHashMap<>();
 
     /** The purpose of a call. */
@@ -64,11 +71,15 @@ public final class Leaders implements AutoCloseable {
 
     /** Creates one without TLS. */
     Leaders(int self, Partitions partitions, int maxMessageBytes) {
-        this(self, partitions, maxMessageBytes, BrokerTls.NONE.peers());
+        this(self, partitions, maxMessageBytes, BrokerTls.NONE.peers(), null);
     }
 
-    /** @param maxMessageBytes maximum size of the batches in one message */
-    public Leaders(int self, Partitions partitions, int maxMessageBytes, PeerTls tls) {
+    /**
+     * @param maxMessageBytes maximum size of the batches in one message
+     * @param loops the NIO event loops of the connections; null: those of gRPC
+     */
+    public Leaders(int self, Partitions partitions, int maxMessageBytes, PeerTls tls, @Nullable EventLoopGroup loops) {
+        this.loops = loops;
         this.tls = tls;
         this.self = self;
         this.partitions = partitions;
@@ -155,11 +166,16 @@ public final class Leaders implements AutoCloseable {
     }
 
     private ManagedChannel dial(int broker, BrokerEntry.Listener listener) {
-        return tls.secure(NettyChannelBuilder.forAddress(listener.host(), listener.port()), broker)
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(listener.host(), listener.port());
+        if (loops != null) {
+            builder.eventLoopGroup(loops).channelType(NioSocketChannel.class);
+        }
+        return tls.secure(builder, broker)
                 .directExecutor()
                 .disableRetry()
                 .flowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(maxMessageBytes)
+                .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNWRITTEN)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
                 // Detects a leader that is frozen or cut off. If there is a peer stream to it, silent() is called
                 // sooner.

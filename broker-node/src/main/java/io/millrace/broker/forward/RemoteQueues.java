@@ -29,6 +29,7 @@ import io.millrace.v1.QueuePartitionReason;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
+import io.netty.channel.EventLoopGroup;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -59,11 +60,18 @@ public final class RemoteQueues implements AutoCloseable {
     /**
      * @param self this broker
      * @param maxBatchBytes the maximum size of a batch
+     * @param loops the NIO event loops of the front-end, so that a forwarded message needs no other thread
      */
     public RemoteQueues(
-            int self, Partitions partitions, int maxBatchBytes, PeerTls tls, Logins logins, LongSupplier nanos) {
+            int self,
+            Partitions partitions,
+            int maxBatchBytes,
+            PeerTls tls,
+            EventLoopGroup loops,
+            Logins logins,
+            LongSupplier nanos) {
         Traffic traffic = new Traffic();
-        this.leaders = new Leaders(self, partitions, maxBatchBytes, tls);
+        this.leaders = new Leaders(self, partitions, maxBatchBytes, tls, loops);
         this.outcomes = new Outcomes(self);
         this.calls = new HomeCalls(leaders, outcomes, traffic, nanos);
         this.own = Origin.in(

@@ -23,6 +23,7 @@ import io.millrace.v1.SettleAs;
 import io.millrace.v1.SettleResult;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -254,14 +255,16 @@ final class WorkRelay implements QueueDispatch.Session {
     }
 
     private static Delivery delivery(QueueMessage message) {
+        List<RecordHeader> headers = new ArrayList<>(message.getHeadersCount());
+        for (io.millrace.v1.RecordHeader header : message.getHeadersList()) {
+            headers.add(new RecordHeader(header.getKey(), bytes(header.hasValue(), header.getValue())));
+        }
         LogRecord record = new LogRecord(
                 message.getOffset(),
                 message.getTimestampMillis(),
                 message.hasKey() ? message.getKey().toByteArray() : null,
                 message.hasValue() ? message.getValue().toByteArray() : null,
-                message.getHeadersList().stream()
-                        .map(header -> new RecordHeader(header.getKey(), bytes(header.hasValue(), header.getValue())))
-                        .toList());
+                headers);
         return new Delivery(
                 message.getPartition(), record, message.getAttempt(), message.getFailures(), message.getLastReason());
     }

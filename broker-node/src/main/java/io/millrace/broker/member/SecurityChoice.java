@@ -26,7 +26,7 @@ public record SecurityChoice(BrokerConfig config, DataDirectory directory) {
     public SecurityLevel initial(Instant now) {
         Security setting = config.tls().security();
         SecurityLevel known = directory.security();
-        if (!config.peers().seeds().isEmpty()) {
+        if (!config.peers().isStandalone()) {
             Formation formation = directory.formation();
             return setting.member(formation == null ? SecurityLevel.OPEN : formation.security(), known);
         }

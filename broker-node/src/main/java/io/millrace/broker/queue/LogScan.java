@@ -116,7 +116,7 @@ final class LogScan {
     }
 
     private void found(FoundRecords read) {
-        tail.end(read.next() == read.from());
+        tail.end(read.isLast());
         read.holes().forEach(notes::hole);
         long now = queue.nanos();
         known.backlog().wake(now);

@@ -316,12 +316,10 @@ public final class GrpcServer {
         return answers.bytes();
     }
 
-    /** Sets the status that gRPC's health service reports. The first call ends the broker's start. */
-    public void serving(boolean isServing) {
+    /** Ends the broker's start: logins are checked, and gRPC's health service reports SERVING. */
+    public void started() {
         callers.started();
-        health.setStatus(
-                HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
-                isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+        health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.SERVING);
     }
 
     /**

@@ -89,7 +89,7 @@ public final class BrokerTls {
         } catch (IOException | GeneralSecurityException e) {
             throw refused("the certificate " + files.certificate() + " cannot be used: " + reason(e));
         }
-        if (level != SecurityLevel.OPEN && !config.peers().seeds().isEmpty() && !tls.peers.isOn()) {
+        if (level != SecurityLevel.OPEN && !config.peers().isStandalone() && !tls.peers.isOn()) {
             throw refused("the broker is secured, and the certificate " + files.certificate()
                     + " is not one for connections between brokers: it must have the alternative name "
                     + BrokerUri.of(tls.broker) + ", and " + config.tls().authorities() + " must exist");

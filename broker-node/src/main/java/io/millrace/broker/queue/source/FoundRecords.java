@@ -10,10 +10,17 @@ import java.util.List;
  *
  * @param from the offset at which the read began
  * @param next the offset at which to continue; {@code from}: nothing is stored there yet
+ * @param isLast the log ended at {@code next} when it was read
  * @param records in offset order
  * @param holes offsets of [from, next) without a record
  * @param unreadable offsets whose bytes are damaged beyond repair
  * @param settled offsets that are settled or have a row of their own; bit 0 is {@code from}
  */
 public record FoundRecords(
-        long from, long next, List<LogRecord> records, List<Range> holes, List<Long> unreadable, BitSet settled) {}
+        long from,
+        long next,
+        boolean isLast,
+        List<LogRecord> records,
+        List<Range> holes,
+        List<Long> unreadable,
+        BitSet settled) {}

@@ -1,7 +1,7 @@
 package io.millrace.broker.queue.source;
 
 /**
- * Tracks whether a log has more to read. A read that found nothing is valid for the moment at which it began. Records
+ * Tracks whether a log has more to read. A read that reached the end is valid for the moment at which it began. Records
  * that were appended since are notified, perhaps before the read returns. Used by one thread.
  */
 public final class LogTail {
@@ -20,10 +20,10 @@ public final class LogTail {
         isMoved = false;
     }
 
-    /** @param isNothing there was no record where the read began */
-    public void end(boolean isNothing) {
+    /** @param isLast the read reached the end of the log */
+    public void end(boolean isLast) {
         isReading = false;
-        isAtEnd = isNothing && !isMoved;
+        isAtEnd = isLast && !isMoved;
     }
 
     public boolean isReading() {

@@ -34,7 +34,8 @@ public record RecordSource(Place place, UUID queue) {
         BitSet settled = read.next() == from
                 ? read.settled()
                 : place.shard().queues().settled(place.id(), queue, from, read.next());
-        return new FoundRecords(from, read.next(), read.records(), read.holes(), read.unreadable(), settled);
+        return new FoundRecords(
+                from, read.next(), read.isLast(), read.records(), read.holes(), read.unreadable(), settled);
     }
 
     /** Reads the next records from an offset on, without checking which are settled. */
@@ -43,6 +44,7 @@ public record RecordSource(Place place, UUID queue) {
         List<Range> holes = new ArrayList<>();
         List<Long> unreadable = new ArrayList<>();
         long next = from;
+        boolean isLast = false;
         try {
             ReadBatches read = place.shard().read(place.id(), from, READ_BYTES);
             for (Batches.Batch batch : new Batches(read.batches())) {
@@ -52,10 +54,11 @@ public record RecordSource(Place place, UUID queue) {
                 holes.add(new Range(next, read.nextOffset()));
                 next = read.nextOffset();
             }
+            isLast = next >= read.status().logEnd();
         } catch (FaultException e) {
             next = skipped(e, from, holes, unreadable);
         }
-        return new FoundRecords(from, next, records, holes, unreadable, new BitSet());
+        return new FoundRecords(from, next, isLast || next == from, records, holes, unreadable, new BitSet());
     }
 
     private long take(
