@@ -9,10 +9,15 @@ import io.grpc.StatusRuntimeException;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.tls.TestCertificates;
 import io.millrace.testing.DiskImage;
+import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.ListTopicsRequest;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,8 +56,13 @@ final class MissedChangeTest {
             cluster.stopAll();
             restore(backup, cluster.directory(3));
             certify(cluster, 3);
-            CompletableFuture<TestBroker> first = cluster.startLater(3);
+            int httpPort = FreePorts.take(1).get(0);
+            CompletableFuture<TestBroker> first = cluster.startLater(3, "http.port=" + httpPort);
             awaitListening(Address.parse(cluster.seeds().split(",")[2]));
+            assertThat(status(httpPort, "/livez")).isEqualTo(200);
+            assertThat(status(httpPort, "/metrics"))
+                    .as("while it asks the seeds")
+                    .isEqualTo(503);
             startSecured(cluster, 1, 2);
             cluster.adopt(first.get(60, TimeUnit.SECONDS));
             assertSecured(cluster.broker(3));
@@ -84,6 +94,14 @@ final class MissedChangeTest {
         await().atMost(Duration.ofSeconds(30))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .untilAsserted(() -> new Socket(address.host(), address.port()).close());
+    }
+
+    private static int status(int port, String path) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                .build();
+        return HttpClient.newHttpClient()
+                .send(request, BodyHandlers.discarding())
+                .statusCode();
     }
 
     private static void assertSecured(TestBroker broker) {

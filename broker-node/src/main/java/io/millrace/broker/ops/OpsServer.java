@@ -112,14 +112,9 @@ public final class OpsServer implements AutoCloseable {
         others = handler;
     }
 
-    /** Sets who may read the metrics where clients must log in. Until then no client may. */
+    /** Sets who may read the metrics. Until then a broker with a certificate serves none: its cluster may be secured. */
     public void monitors(Predicate<HttpCall> mayMonitor) {
         monitors = mayMonitor;
-    }
-
-    private boolean mayMonitor(HttpCall call) {
-        Predicate<HttpCall> known = monitors;
-        return known == null ? !tls.isRequired() : known.test(call);
     }
 
     private void handle(HttpCall call) {
@@ -147,9 +142,16 @@ public final class OpsServer implements AutoCloseable {
 
     private void scrape(HttpCall call) {
         String refusal = metricsVisitors.refusal(call.remote().getAddress(), call.header("Host"));
+        Predicate<HttpCall> mayMonitor = monitors;
         if (refusal != null) {
             send(call, 403, "text/plain; charset=utf-8", refusal);
-        } else if (!mayMonitor(call)) {
+        } else if (mayMonitor == null && tls.isOn()) {
+            send(
+                    call,
+                    503,
+                    "text/plain; charset=utf-8",
+                    "The broker is starting, and cannot check logins yet. Try again.\n");
+        } else if (mayMonitor != null && !mayMonitor.test(call)) {
             send(
                     call,
                     401,
