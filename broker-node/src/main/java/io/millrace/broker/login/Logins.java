@@ -261,7 +261,8 @@ public final class Logins {
         return Fault.of(
                         ErrorCode.UNAUTHENTICATED,
                         "",
-                        "The login is not valid. Log in again (millrace login), or use another token or certificate.")
+                        "The login is not valid: the user name, password, token or certificate is wrong, expired or"
+                                + " revoked. Correct it, or log in again.")
                 .asException();
     }
 }
