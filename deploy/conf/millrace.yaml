@@ -191,6 +191,17 @@ data-directory: /var/lib/millrace
 # free port. -1: none. auto: 5672, or none if that is in use, if listen.port is 0, or with security: on.
 #amqp.port: auto
 
+# Heartbeat interval that the broker proposes to AMQP clients, rounded up to seconds. The client's answer
+# applies. 0s: none.
+#amqp.heartbeat: 60s
+
+# Time from its publish for which a finished message stays in a new AMQP queue, for a rewind. Unfinished
+# messages always stay.
+#amqp.keep-done-time: 1d
+
+# Size of a new AMQP queue beyond which its oldest finished messages are deleted.
+#amqp.keep-done-bytes: 64MiB
+
 # auto: a new broker that other machines reach is secured; an existing one stays as it is, and a new member of
 # a cluster does as the cluster. on: the broker is secured. off: it is not, and every client that reaches it
 # can do everything. brokers: prepares on for a running cluster; other brokers need certificates, and clients

@@ -60,11 +60,10 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         BrokerConfig.Limits limits = config.limits();
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
                 Math.max(1, Runtime.getRuntime().availableProcessors() / 4), NioIoHandler.newFactory());
-        int self = config.cluster().brokerId();
         RemoteQueues others = config.peers().isStandalone()
                 ? null
                 : new RemoteQueues(
-                        self,
+                        config.cluster().brokerId(),
                         core.partitions(),
                         limits.maxBatchBytes(),
                         around.tls().peers(),
@@ -72,8 +71,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                         core.logins(),
                         around.nanos());
         QueueWays ways = new QueueWays(core, others, around.calls(), around.nanos());
-        AmqpQueues queues = new AmqpQueues(
-                core, self, ways, around.health(), around.calls(), around.nanos(), limits.maxBatchBytes());
+        AmqpQueues queues = new AmqpQueues(core, config, ways, around.health(), around.calls(), around.nanos());
         Publisher publisher = new Publisher(core, ways, loops, around.calls(), InstantSource.system(), around.nanos());
         AmqpExchanges exchanges = new AmqpExchanges(core, queues, around.calls());
         QueueCare care = new QueueCare(core, queues, exchanges, ways, publisher, around.calls(), around.nanos());
@@ -87,6 +85,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 around.tls(),
                 core.clientLogins(),
                 around.nanos(),
+                config.amqp().heartbeat(),
                 limits.maxBatchBytes() - PROPERTIES_BYTES);
         AmqpServer server = new AmqpServer(
                 loops,

@@ -2,6 +2,7 @@ package io.millrace.amqp.core;
 
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
+import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -47,22 +48,15 @@ public final class AmqpQueues {
     private final AutoDeletes autoDeletes;
 
     /**
-     * @param self this broker
      * @param calls runs calls that block
      */
     public AmqpQueues(
-            Core core,
-            int self,
-            QueueWays ways,
-            ClusterHealth health,
-            Executor calls,
-            LongSupplier nanos,
-            int maxBatchBytes) {
+            Core core, BrokerConfig config, QueueWays ways, ClusterHealth health, Executor calls, LongSupplier nanos) {
         this.core = core;
         this.ways = ways;
         this.calls = calls;
-        this.topics = new QueueTopics(core, self, calls, nanos, maxBatchBytes);
-        this.exclusive = new ExclusiveQueues(self, core.partitions(), health, this, ways, nanos);
+        this.topics = new QueueTopics(core, config, calls, nanos);
+        this.exclusive = new ExclusiveQueues(config.cluster().brokerId(), core.partitions(), health, this, ways, nanos);
         this.autoDeletes = new AutoDeletes(core.metadata(), this, ways, consumers, nanos);
     }
 
@@ -151,7 +145,7 @@ public final class AmqpQueues {
         if (declaration.exclusive()) {
             stored.putAll(exclusive.claim(connection));
         }
-        return topics.create(name, declaration.settings(), stored).handle((done, failure) -> {
+        return topics.create(name, declaration, stored).handle((done, failure) -> {
             if (failure == null) {
                 return true;
             }

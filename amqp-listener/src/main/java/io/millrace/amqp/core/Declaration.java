@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.record.ReservedHeaders;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,9 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
     /** How long consumers have to take a message that may not wait: its time to live, or the queue's length, is 0. */
     private static final long MOMENT_MILLIS = 100;
 
+    /** How long a temporary queue keeps finished messages. With less, a busy one would be trimmed every few seconds. */
+    private static final Duration TEMPORARY_KEEP = Duration.ofMinutes(16);
+
     private static final String PREFIX = "amqp.";
     private static final String ARGUMENT = PREFIX + "argument.";
 
@@ -44,11 +48,15 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
     private static final String OVERFLOW = "x-overflow";
     private static final String REJECT = "reject-publish";
     private static final String EXPIRES = "x-expires";
+    private static final String KEEP = "x-millrace-keep-millis";
     private static final String DEAD_LETTER_EXCHANGE = "x-dead-letter-exchange";
     private static final String DEAD_LETTER_KEY = "x-dead-letter-routing-key";
 
     private static final Set<String> NUMBERS =
-            Set.of(TTL, MAX_LENGTH, MAX_BYTES, MAX_PRIORITY, DELIVERY_LIMIT, EXPIRES);
+            Set.of(TTL, MAX_LENGTH, MAX_BYTES, MAX_PRIORITY, DELIVERY_LIMIT, EXPIRES, KEEP);
+
+    /** The numbers whose minimum is not 0. */
+    private static final Map<String, Integer> MINIMUM = Map.of(EXPIRES, 1, KEEP, 1_000);
 
     /** Arguments with one permitted set of values, which need nothing from the broker. */
     private static final Map<String, List<String>> CHOICES = Map.of(
@@ -99,10 +107,12 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
         if (!(value instanceof Number number) || value instanceof Float || value instanceof Double) {
             throw invalid(name, "is not a whole number");
         }
-        if (number.longValue() < 0 || (number.longValue() == 0 && name.equals(EXPIRES))) {
-            throw invalid(name, "is below " + (name.equals(EXPIRES) ? 1 : 0));
+        int minimum = MINIMUM.getOrDefault(name, 0);
+        if (number.longValue() < minimum) {
+            throw invalid(name, "is below " + minimum);
         }
-        if (number.longValue() > QueueLimits.LONGEST_MILLIS && (name.equals(EXPIRES) || name.equals(TTL))) {
+        if (number.longValue() > QueueLimits.LONGEST_MILLIS
+                && Set.of(EXPIRES, TTL, KEEP).contains(name)) {
             throw invalid(name, "is above " + QueueLimits.LONGEST_MILLIS);
         }
         return (value instanceof Long ? "long:" : "signedint:") + number.longValue();
@@ -175,6 +185,16 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
         int lookAhead = value(MAX_BYTES) > 0 ? LOOK_AHEAD_FOR_SIZES : LOOK_AHEAD;
         return new QueueEntry.Settings(
                 LEASE_MILLIS, maxFailures, false, QueueEntry.Backoff.FIXED, 0, 0, false, lookAhead, limits, "");
+    }
+
+    /** Returns how long finished messages stay readable. */
+    long keepDoneMillis(Duration configured) {
+        if (value(KEEP) > 0) {
+            return value(KEEP);
+        }
+        return exclusive || autoDelete
+                ? Math.min(configured.toMillis(), TEMPORARY_KEEP.toMillis())
+                : configured.toMillis();
     }
 
     private long ttlMillis() {

@@ -1,6 +1,7 @@
 package io.millrace.amqp.core;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -28,19 +29,19 @@ final class QueueTopics {
     private static final int TOPIC_NAME_ROOM = 200;
 
     private final Core core;
-    private final int self;
+    private final BrokerConfig config;
+    private final String self;
     private final Executor calls;
     private final LongSupplier nanos;
-    private final String maxBatchBytes;
     private final QueueDeclares declares;
 
     /** @param calls runs calls that block */
-    QueueTopics(Core core, int self, Executor calls, LongSupplier nanos, int maxBatchBytes) {
+    QueueTopics(Core core, BrokerConfig config, Executor calls, LongSupplier nanos) {
         this.core = core;
-        this.self = self;
+        this.config = config;
+        this.self = Integer.toString(config.cluster().brokerId());
         this.calls = calls;
         this.nanos = nanos;
-        this.maxBatchBytes = Integer.toString(maxBatchBytes);
         this.declares = new QueueDeclares(
                 core.topics(),
                 new SharedChanges(core.metadata(), calls),
@@ -52,14 +53,15 @@ final class QueueTopics {
      *
      * @param declared is stored with the topic
      */
-    CompletableFuture<Boolean> create(String name, QueueEntry.Settings settings, Map<String, String> declared) {
+    CompletableFuture<Boolean> create(String name, Declaration declaration, Map<String, String> declared) {
+        QueueEntry.Settings settings = declaration.settings();
         // Another topic may have the queue's name, or a deleted queue's topic may still have it: add a random part.
         String readable =
                 name.substring(0, Math.min(name.length(), TOPIC_NAME_ROOM)).replaceAll("[^a-zA-Z0-9._-]", "-");
         String topic = "amqp-" + readable + "-" + UUID.randomUUID().toString().substring(0, 8);
         Map<String, String> stored = new HashMap<>(declared);
-        stored.put(CREATOR, Integer.toString(self));
-        Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(), "", stored);
+        stored.put(CREATOR, self);
+        Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", stored);
         return declares.isPossible()
                 ? declares.declare(Caller.anonymous(""), wanted, name, settings).thenApply(done -> true)
                 : run(() -> createInSteps(wanted, name, settings));
@@ -78,12 +80,13 @@ final class QueueTopics {
         }
     }
 
-    /** Finished messages stay readable for a day, or as far back as 64 MiB reach; unfinished ones stay. */
-    private Map<String, String> topicConfig() {
+    /** Finished messages stay readable within a time and a size; unfinished ones stay. */
+    private Map<String, String> topicConfig(Declaration declaration) {
+        BrokerConfig.Amqp amqp = config.amqp();
         return Map.of(
-                "max.batch.bytes", maxBatchBytes,
-                "retention.millis", "86400000",
-                "retention.bytes", "67108864",
+                "max.batch.bytes", Integer.toString(config.limits().maxBatchBytes()),
+                "retention.millis", Long.toString(declaration.keepDoneMillis(amqp.keepDoneTime())),
+                "retention.bytes", Long.toString(amqp.keepDoneBytes()),
                 "retain.unconsumed.millis", "3153600000000");
     }
 
@@ -112,7 +115,7 @@ final class QueueTopics {
         core.partitions().image().topics().all().stream()
                 .filter(topic -> topic.queues().isEmpty()
                         && !topic.isLeftToLeader()
-                        && Integer.toString(self).equals(topic.foreignConfig().get(CREATOR)))
+                        && self.equals(topic.foreignConfig().get(CREATOR)))
                 .forEach(topic -> {
                     var unused = run(() -> {
                         core.topics().delete(Caller.anonymous(""), topic.name(), deadline());

@@ -332,7 +332,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             loginWatch = loop().scheduleWithFixedDelay(
                             this::checkLogin, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
         }
-        send(0, handshake.accepted());
+        send(0, handshake.accepted(services.heartbeat()));
     }
 
     /** Returns the certificate that the client has shown. */

@@ -6,11 +6,13 @@ import io.millrace.amqp.core.Publisher;
 import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.tls.BrokerTls;
+import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
  * What all connections share.
  *
+ * @param heartbeat the interval that the broker proposes
  * @param maxBodyBytes the maximum size of a message's body
  */
 public record Services(
@@ -22,4 +24,5 @@ public record Services(
         BrokerTls tls,
         ClientLogins logins,
         LongSupplier nanos,
+        Duration heartbeat,
         int maxBodyBytes) {}

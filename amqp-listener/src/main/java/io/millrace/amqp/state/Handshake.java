@@ -4,6 +4,7 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,7 +20,6 @@ public final class Handshake {
 
     private static final int MOST_CHANNELS = 2_047;
     private static final int LEAST_FRAME = 4_096;
-    private static final int HEARTBEAT_SECONDS = 60;
 
     /** The maximum size of a frame, before and after the agreement. */
     public static final int MOST_FRAME = 131_072;
@@ -36,7 +36,7 @@ public final class Handshake {
     private Step step = Step.LOGIN;
     private int channels = MOST_CHANNELS;
     private int frame = MOST_FRAME;
-    private int heartbeat = HEARTBEAT_SECONDS;
+    private int heartbeat;
     private boolean takesCancels;
     private boolean takesRefusals;
     private boolean takesBlocks;
@@ -106,10 +106,15 @@ public final class Handshake {
         }
     }
 
-    /** Returns the reply to a login that is accepted. */
-    public ServerMethod accepted() {
+    /**
+     * Returns the reply to a login that is accepted.
+     *
+     * @param heartbeat the interval to propose
+     */
+    public ServerMethod accepted(Duration heartbeat) {
         step = Step.LIMITS;
-        return ServerMethod.tune(MOST_CHANNELS, MOST_FRAME, HEARTBEAT_SECONDS);
+        return ServerMethod.tune(MOST_CHANNELS, MOST_FRAME, (int)
+                heartbeat.plusNanos(999_999_999).toSeconds());
     }
 
     private void agree(ClientMethod.TuneOk wanted) {

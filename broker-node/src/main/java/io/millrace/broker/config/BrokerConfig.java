@@ -177,12 +177,14 @@ public record BrokerConfig(
      * @param port -1: there is none; 0: a free one
      * @param isRequired whether the broker does not start without it
      */
-    public record Amqp(int port, boolean isRequired) {
-        public static final Amqp NONE = new Amqp(-1, false);
-        public static final Amqp USUAL = new Amqp(5672, false);
+    public record Amqp(int port, boolean isRequired, Duration heartbeat, Duration keepDoneTime, long keepDoneBytes) {
+        public static final int USUAL_PORT = 5672;
 
         public Amqp {
             Settings.AMQP_PORT.check(port);
+            Settings.AMQP_HEARTBEAT.check(heartbeat);
+            Settings.AMQP_KEEP_DONE_TIME.check(keepDoneTime);
+            Settings.AMQP_KEEP_DONE_BYTES.check(keepDoneBytes);
         }
 
         public boolean isOn() {

@@ -226,13 +226,15 @@ public final class ConfigLoader {
 
     private BrokerConfig.Amqp amqp() {
         int port = valueOr(Settings.AMQP_PORT, AUTOMATIC);
-        if (port != AUTOMATIC) {
-            return new BrokerConfig.Amqp(port, port >= 0);
-        }
         // Brokers on free ports, such as those of tests, have clients that know them: the usual port stays free.
-        return value(Settings.LISTEN_PORT) == 0 || Security.of(value(Settings.SECURITY)) == Security.ON
-                ? BrokerConfig.Amqp.NONE
-                : BrokerConfig.Amqp.USUAL;
+        boolean isUsual = value(Settings.LISTEN_PORT) != 0 && Security.of(value(Settings.SECURITY)) != Security.ON;
+        int automatic = isUsual ? BrokerConfig.Amqp.USUAL_PORT : -1;
+        return new BrokerConfig.Amqp(
+                port == AUTOMATIC ? automatic : port,
+                port != AUTOMATIC && port >= 0,
+                value(Settings.AMQP_HEARTBEAT),
+                value(Settings.AMQP_KEEP_DONE_TIME),
+                value(Settings.AMQP_KEEP_DONE_BYTES));
     }
 
     private BrokerConfig.Oidc oidc() {

@@ -358,6 +358,26 @@ public final class Settings {
             AUTO,
             "Port for clients of RabbitMQ (AMQP 0-9-1): on listen.host with security: on, otherwise on loopback. 0: any free port. -1: none. auto:"
                     + " 5672, or none if that is in use, if listen.port is 0, or with security: on.");
+    public static final Setting<Duration> AMQP_HEARTBEAT = Setting.duration(
+            "amqp.heartbeat",
+            Duration.ZERO,
+            Duration.ofHours(1),
+            "60s",
+            "Heartbeat interval that the broker proposes to AMQP clients, rounded up to seconds. The client's answer"
+                    + " applies. 0s: none.");
+    public static final Setting<Duration> AMQP_KEEP_DONE_TIME = Setting.duration(
+            "amqp.keep-done-time",
+            Duration.ofSeconds(1),
+            Duration.ofDays(3_650),
+            "1d",
+            "Time from its publish for which a finished message stays in a new AMQP queue, for a rewind. Unfinished"
+                    + " messages always stay.");
+    public static final Setting<Long> AMQP_KEEP_DONE_BYTES = Setting.bytes(
+            "amqp.keep-done-bytes",
+            1024,
+            1024 * 1024 * GIB,
+            "64MiB",
+            "Size of a new AMQP queue beyond which its oldest finished messages are deleted.");
     public static final Setting<Duration> STOP_GRACE = Setting.duration(
             "stop.grace",
             Duration.ZERO,
@@ -419,6 +439,9 @@ public final class Settings {
             KAFKA_GROUP_MAX_MEMBERS,
             KAFKA_GROUP_INITIAL_DELAY,
             AMQP_PORT,
+            AMQP_HEARTBEAT,
+            AMQP_KEEP_DONE_TIME,
+            AMQP_KEEP_DONE_BYTES,
             SECURITY,
             TLS_CERTIFICATE,
             TLS_KEY,

@@ -53,7 +53,7 @@ final class ConfigLoaderTest {
                                 2,
                                 new BrokerConfig.KafkaGroups(1_000, Duration.ofMillis(200)),
                                 new BrokerConfig.KafkaOutside(-1, "", 0)),
-                        new BrokerConfig.Amqp(5672, false),
+                        amqp(5672, false),
                         new BrokerConfig.Tls(Security.AUTO, null, "tls/broker.pem", "tls/broker.key", "tls/ca.pem", ""),
                         BrokerConfig.Oidc.NONE,
                         new BrokerConfig.Audit("", 100L << 20),
@@ -95,10 +95,10 @@ final class ConfigLoaderTest {
 
     @Test
     void takesTheUsualAmqpPortOnlyWithFixedPorts() {
-        assertThat(loader().set("listen.port=0").load().amqp()).isEqualTo(BrokerConfig.Amqp.NONE);
-        assertThat(loader().set("security=on").load().amqp()).isEqualTo(BrokerConfig.Amqp.NONE);
-        assertThat(loader().set("amqp.port=-1").load().amqp()).isEqualTo(BrokerConfig.Amqp.NONE);
-        assertThat(loader().set("amqp.port=5672").load().amqp()).isEqualTo(new BrokerConfig.Amqp(5672, true));
+        assertThat(loader().set("listen.port=0").load().amqp()).isEqualTo(amqp(-1, false));
+        assertThat(loader().set("security=on").load().amqp()).isEqualTo(amqp(-1, false));
+        assertThat(loader().set("amqp.port=-1").load().amqp()).isEqualTo(amqp(-1, false));
+        assertThat(loader().set("amqp.port=5672").load().amqp()).isEqualTo(amqp(5672, true));
     }
 
     @Test
@@ -188,5 +188,9 @@ final class ConfigLoaderTest {
         assertThatExceptionOfType(ConfigException.class)
                 .isThrownBy(() -> loader().file(Path.of("/no/such/file.yaml")))
                 .withMessageContaining("/no/such/file.yaml");
+    }
+
+    private static BrokerConfig.Amqp amqp(int port, boolean isRequired) {
+        return new BrokerConfig.Amqp(port, isRequired, Duration.ofMinutes(1), Duration.ofDays(1), 64L << 20);
     }
 }
