@@ -121,8 +121,8 @@ public final class Publisher {
             if (expires && !queue.entry().settings().limits().areSet()) {
                 expiring.put(queue.topic().id(), queue);
             }
-            stored.accept(
-                    fault == null || ways.exists(queue) ? fault : null); // a deleted queue has dropped its messages
+            // A deleted queue has dropped its messages.
+            stored.accept(fault == null || ways.exists(queue) ? fault : null);
         }
     }
 

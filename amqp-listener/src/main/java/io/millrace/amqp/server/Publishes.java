@@ -25,7 +25,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The messages that a client publishes on a channel. */
+/**
+ * The messages that a client publishes on a channel. The path of a message avoids capturing lambdas: without the
+ * optimising compiler, each one is allocated by a native call.
+ */
 final class Publishes {
     private final Connection connection;
     private final Services services;

@@ -113,8 +113,8 @@ public final class Handshake {
      */
     public ServerMethod accepted(Duration heartbeat) {
         step = Step.LIMITS;
-        return ServerMethod.tune(MOST_CHANNELS, MOST_FRAME, (int)
-                heartbeat.plusNanos(999_999_999).toSeconds());
+        int seconds = (int) Math.ceil(heartbeat.toMillis() / 1_000.0);
+        return ServerMethod.tune(MOST_CHANNELS, MOST_FRAME, seconds);
     }
 
     private void agree(ClientMethod.TuneOk wanted) {
