@@ -1,7 +1,5 @@
 package io.millrace.replication.ratis;
 
-import io.millrace.replication.ratis.recovery.EntryEnvelope;
-import io.millrace.replication.ratis.transport.CommitPace;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -28,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Replicates the leader's log to one follower. One thread, owned by Ratis, decides what to send. It pipelines entries:
  * it sends more before the previous ones are acknowledged, and sends heartbeats independently. It sends the commit
- * index with the next entries ({@link CommitPace}), or in a heartbeat if there are none.
+ * index with the next entries, or in a heartbeat if there are none.
  *
  * <p>The network thread handles successful replies, because callers wait for them. Any other result of a request ends
  * its {@link Flight}. The appender's thread then returns to the start of that flight, or to the index that the follower
@@ -40,7 +38,7 @@ final class FollowerAppender extends LogAppenderBase {
     /** Maximum number of unacknowledged requests with entries. */
     private static final int WINDOW = 8;
 
-    /** How long the commit index waits for further entries, before a heartbeat carries it. */
+    /** Maximum time before a follower is notified that its entries are committed. */
     private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** Maximum pause between retries while a follower is unreachable, or has no snapshot yet. */
@@ -88,7 +86,6 @@ final class FollowerAppender extends LogAppenderBase {
     private volatile long callId;
 
     // Owned by the appender's thread:
-    private final CommitPace commits = new CommitPace();
     private int failures;
     private long behindSinceNanos;
     private boolean isBehind;
@@ -231,7 +228,7 @@ final class FollowerAppender extends LogAppenderBase {
         getFollower().updateLastRpcSendTime(entries.isEmpty());
         long first = entries.isEmpty() ? -1 : entries.get(0).getIndex();
         Timestamp sent = Timestamp.currentTime();
-        var unused = calls.append(paced(request)).whenComplete((reply, failure) -> {
+        var unused = calls.append(request).whenComplete((reply, failure) -> {
             unanswered.decrementAndGet();
             if (reply != null) {
                 getFollower().updateLastRespondedAppendEntriesSendTime(sent);
@@ -244,19 +241,6 @@ final class FollowerAppender extends LogAppenderBase {
             }
         });
         return true;
-    }
-
-    private AppendEntriesRequestProto paced(AppendEntriesRequestProto request) {
-        int count = request.getEntriesCount();
-        boolean hasRecords = count > 0
-                && EntryEnvelope.hasPayload(request.getEntries(count - 1)
-                        .getStateMachineLogEntry()
-                        .getLogData()
-                        .asReadOnlyByteBuffer());
-        long commit = commits.next(request.getLeaderCommit(), hasRecords, nanos.getAsLong());
-        return commit == request.getLeaderCommit()
-                ? request
-                : request.toBuilder().setLeaderCommit(commit).build();
     }
 
     private void succeeded(Flight current, AppendEntriesReplyProto reply) {

@@ -37,11 +37,6 @@ public record EntryEnvelope(long term, long seq, boolean hasPayload, int payload
         return out.array();
     }
 
-    /** Returns whether log data is an envelope with a payload. It does not copy the body. */
-    public static boolean hasPayload(ByteBuffer bytes) {
-        return bytes.remaining() >= PREFIX_BYTES && (bytes.get(bytes.position() + 1) & HAS_PAYLOAD) != 0;
-    }
-
     /**
      * Decodes an envelope that {@link #encode} wrote.
      *
