@@ -189,14 +189,13 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
             return Set.of();
         }
         RaftConfiguration configuration = server.getRaftConf();
-        Set<Integer> others = new HashSet<>();
+        Set<Integer> configured = new HashSet<>();
         for (RaftPeerRole role : List.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)) {
             for (RaftPeer peer : configuration.getAllPeers(role)) {
-                others.add(RaftVoter.brokerId(peer.getId().toString()));
+                configured.add(RaftVoter.brokerId(peer.getId().toString()));
             }
         }
-        others.remove(brokerId);
-        return others;
+        return ShardMembers.others(configured, leader(), brokerId);
     }
 
     @Override
