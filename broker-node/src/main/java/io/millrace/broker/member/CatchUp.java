@@ -4,6 +4,7 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.peer.PeerClient;
 import io.millrace.error.FaultException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +29,9 @@ final class CatchUp {
     private final LongSupplier nanos;
     private final Set<Integer> done = ConcurrentHashMap.newKeySet();
 
+    /** Each leader's last answer. The next look compares with it: under load a follower never has the newest entry. */
+    private final Map<Integer, Long> answered = new HashMap<>();
+
     CatchUp(OwnReplicas own, LeaderTable leaders, PeerClient peers, int self, LongSupplier nanos) {
         this.own = own;
         this.leaders = leaders;
@@ -46,6 +50,7 @@ final class CatchUp {
      */
     void look() {
         done.retainAll(own.shards().ids()); // a replica that was closed must catch up again
+        answered.keySet().retainAll(own.shards().ids());
         Map<Integer, Set<Integer>> byLeader = new TreeMap<>();
         for (int shard : own.shards().ids()) {
             if (done.contains(shard)) {
@@ -70,12 +75,13 @@ final class CatchUp {
         }
         List<ReplicaState> ours = own.states();
         for (ReplicaState state : theirs) {
-            if (state.leading()
-                    && shards.contains(state.shard())
-                    && ours.stream()
-                            .anyMatch(one ->
-                                    one.shard() == state.shard() && one.appliedIndex() >= state.appliedIndex())) {
-                done.add(state.shard());
+            if (state.leading() && shards.contains(state.shard())) {
+                Long before = answered.put(state.shard(), state.appliedIndex());
+                long wanted = before == null ? state.appliedIndex() : before;
+                if (ours.stream().anyMatch(one -> one.shard() == state.shard() && one.appliedIndex() >= wanted)) {
+                    done.add(state.shard());
+                    answered.remove(state.shard());
+                }
             }
         }
     }
