@@ -110,8 +110,11 @@ public final class QueueWorker {
     private final class Receiver implements LedSession.Receiver {
         @Override
         public void delivered(List<Delivery> deliveries) {
-            client.delivered(
-                    QueueWorker.this, deliveries.stream().map(this::arrived).toList());
+            List<Arrived> all = new ArrayList<>(deliveries.size());
+            for (Delivery delivery : deliveries) {
+                all.add(arrived(delivery));
+            }
+            client.delivered(QueueWorker.this, all);
         }
 
         private Arrived arrived(Delivery delivery) {

@@ -13,6 +13,7 @@ import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -261,10 +262,11 @@ final class Subscriptions implements QueueWorker.Client {
                     + one.message().body().length;
         }
         ByteBuf out = connection.socket().alloc().buffer(bytes);
+        List<Held> held = new ArrayList<>(some.size());
         for (Arrived one : some) {
             write(out, subscription, one);
+            held.add(one.held());
         }
-        List<Held> held = some.stream().map(Arrived::held).toList();
         var unused =
                 connection.socket().write(out).addListener(written -> written(subscription, held, written.isSuccess()));
         if (!isFlushPlanned) {
@@ -297,8 +299,11 @@ final class Subscriptions implements QueueWorker.Client {
             messages.written(subscription, held, isWritten);
         }
         if (!isEnded && !cancelled.contains(subscription) && !subscription.isOver()) {
-            subscription.written(
-                    held.size(), held.stream().mapToLong(Held::bytes).sum());
+            long bytes = 0;
+            for (Held one : held) {
+                bytes += one.bytes();
+            }
+            subscription.written(held.size(), bytes);
         }
     }
 
