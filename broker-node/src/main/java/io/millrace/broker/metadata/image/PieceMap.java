@@ -144,8 +144,8 @@ final class PieceMap<K, V> {
             return;
         }
         if (depth == 0) {
-            addUnmatched((Entry[]) mine, (Entry[]) others, differing);
-            addUnmatched((Entry[]) others, (Entry[]) mine, differing);
+            addUnmatched((Entry[]) mine, (Entry[]) others, true, differing);
+            addUnmatched((Entry[]) others, (Entry[]) mine, false, differing);
             return;
         }
         for (int i = 0; i < CHILDREN; i++) {
@@ -153,16 +153,16 @@ final class PieceMap<K, V> {
         }
     }
 
-    /** Adds the keys of a piece that the other one lacks, or has with another value. */
+    /** Adds the keys of a piece that the other one lacks, and on request those with another value there. */
     @SuppressWarnings({"unchecked", "ReferenceEquality"}) // an unchanged entry is the same object
-    private void addUnmatched(Entry[] piece, Entry[] other, Set<K> differing) {
+    private void addUnmatched(Entry[] piece, Entry[] other, boolean comparesValues, Set<K> differing) {
         for (int i = 0; i < piece.length; i++) {
             Entry entry = piece[i];
             if (i < other.length && other[i] == entry) {
                 continue;
             }
             int match = indexOf(other, entry.hash, entry.key);
-            if (match == other.length || !Objects.equals(entry.value, other[match].value)) {
+            if (match == other.length || (comparesValues && !Objects.equals(entry.value, other[match].value))) {
                 differing.add((K) entry.key);
             }
         }
