@@ -23,7 +23,7 @@ def connect() -> BlockingChannel:
             channel = pika.BlockingConnection(parameters).channel()
             channel.queue_declare(QUEUE, durable=True)
             return channel
-        except LOST:
+        except (*LOST, ValueError):  # pika 1.2 raises ValueError if the port closes while it connects
             time.sleep(0.2)
 
 
