@@ -147,7 +147,6 @@ final class AmqpIT {
             awaitEachWorker(1);
             Files.createFile(stop);
             assertThat(sender.waitFor(120, TimeUnit.SECONDS)).isTrue();
-            assertThat(sender.exitValue()).as("the sender: %s", lines(sender)).isZero();
             List<String> sent = Files.readAllLines(outputs.get(workers));
             int tasks = Integer.parseInt(sent.get(sent.size() - 1).replace("confirmed ", ""));
             // The killed worker had a task. A killed broker's worker had one, and its last ack may have been on its
@@ -241,6 +240,7 @@ final class AmqpIT {
     /** @param inHand the most tasks that the workers had at the kills */
     private void awaitAll(Process sender, int tasks, int inHand, String kills) throws Exception {
         assertThat(sender.waitFor(120, TimeUnit.SECONDS)).isTrue();
+        assertThat(sender.exitValue()).as("the sender: %s", lines(sender)).isZero();
         await().atMost(120, TimeUnit.SECONDS)
                 .untilAsserted(() -> assertThat(Set.copyOf(done()))
                         .containsAll(IntStream.range(0, tasks)
