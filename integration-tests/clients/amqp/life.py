@@ -1,8 +1,9 @@
-"""Steps of clients with temporary queues. A step that fails ends with an exception.
+"""Steps of clients while a broker fails. A step that fails ends with an exception.
 
 python3 life.py PORT STEP [QUEUE]
 """
 
+import itertools
 import sys
 import time
 from collections.abc import Callable
@@ -48,6 +49,20 @@ def count() -> None:
     while True:
         channel.queue_purge("counted")
         print(channel.queue_declare("counted", passive=True).method.message_count, flush=True)
+
+
+def echo(queue: str) -> None:
+    """Receives its own messages, at most ten a second, and keeps the first one unacked."""
+    channel.confirm_delivery()
+    deliveries = channel.consume(queue)
+    for number in itertools.count():
+        channel.basic_publish("", queue, str(number).encode(), mandatory=True)
+        method, _, body = next(deliveries)
+        assert int(body) == number, f"message {body!r} arrived instead of {number}"
+        if number > 0:
+            channel.basic_ack(method.delivery_tag)
+        print(number, flush=True)
+        connection.sleep(0.1)
 
 
 def locked(queue: str) -> None:

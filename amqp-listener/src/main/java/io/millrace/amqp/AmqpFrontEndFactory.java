@@ -65,6 +65,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 : new RemoteQueues(
                         config.cluster().brokerId(),
                         core.partitions(),
+                        around.silentBrokers(),
                         limits.maxBatchBytes(),
                         around.tls().peers(),
                         loops,

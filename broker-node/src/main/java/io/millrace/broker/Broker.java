@@ -4,6 +4,7 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.config.Setting;
@@ -275,8 +276,10 @@ public final class Broker implements AutoCloseable {
                 .isAllowed(
                         call.header("Authorization"), call.remote().getAddress(), Operation.MONITOR, Resource.CLUSTER));
         ops.others(console(grpc, view, tls));
+        SilentBrokers silent = joined == null ? new SilentBrokers(blocking) : joined.silentBrokers();
         List<BrokerEntry.Listener> more = startFrontEnds(
-                core, new Surroundings(health(own), metrics, tls, blocking, readers, timers, environment.nanos()));
+                core,
+                new Surroundings(health(own), silent, metrics, tls, blocking, readers, timers, environment.nanos()));
         sample(core, metrics, history, parts.timers("samples"));
         // Only now: a script that waits for /readyz finds every port open, and the administrator's token written.
         readiness.by(new BrokerReadiness(config.cluster().brokerId(), own, core.partitions(), active)::look);

@@ -235,7 +235,7 @@ final class CoreParts {
         }
         Leaders leaders = new Leaders(
                 self, partitions, Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()), joined.tls(), null);
-        joined.onSilent(leaders::silent);
+        joined.silentBrokers().listen(leaders::silent);
         return new Forwarding(self, leaders, environment.nanos());
     }
 

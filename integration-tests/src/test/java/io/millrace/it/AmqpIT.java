@@ -181,6 +181,24 @@ final class AmqpIT {
         }
     }
 
+    /** A frozen broker closes no connection. The client has an unacked message for longer than a lease. */
+    @Test
+    void aClientKeepsItsConnectionWhileTheLeaderOfItsQueueIsFrozen() throws Exception {
+        try (ForkedCluster cluster = startCluster()) {
+            awaitSuccess(life(cluster, 1, "declare", "echo"));
+            int frozen = leader(cluster, "echo");
+            Process client = life(cluster, frozen % 3 + 1, "echo", "echo");
+            awaitLines(client, 10);
+
+            cluster.pause(frozen);
+
+            int before = lines(client).size();
+            for (int further = 50; further <= 200; further += 50) {
+                awaitLines(client, before + further);
+            }
+        }
+    }
+
     private ForkedCluster startCluster() {
         ForkedCluster cluster = ForkedCluster.start(directory, 3);
         try {

@@ -9,6 +9,7 @@ import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.millrace.broker.access.Access;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
+import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -65,6 +66,7 @@ public final class RemoteQueues implements AutoCloseable {
     public RemoteQueues(
             int self,
             Partitions partitions,
+            SilentBrokers silentBrokers,
             int maxBatchBytes,
             PeerTls tls,
             EventLoopGroup loops,
@@ -72,6 +74,7 @@ public final class RemoteQueues implements AutoCloseable {
             LongSupplier nanos) {
         Traffic traffic = new Traffic();
         this.leaders = new Leaders(self, partitions, maxBatchBytes, tls, loops);
+        silentBrokers.listen(leaders::silent);
         this.outcomes = new Outcomes(self);
         this.calls = new HomeCalls(leaders, outcomes, traffic, nanos);
         this.own = Origin.in(

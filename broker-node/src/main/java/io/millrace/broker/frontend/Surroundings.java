@@ -1,5 +1,6 @@
 package io.millrace.broker.frontend;
 
+import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.tls.BrokerTls;
@@ -17,6 +18,7 @@ import java.util.function.LongSupplier;
  */
 public record Surroundings(
         ClusterHealth health,
+        SilentBrokers silentBrokers,
         Metrics metrics,
         BrokerTls tls,
         Executor calls,

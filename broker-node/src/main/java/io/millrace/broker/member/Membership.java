@@ -7,6 +7,7 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ContactHost;
@@ -44,10 +45,8 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -139,9 +138,15 @@ public final class Membership implements AutoCloseable {
             server.introduce(me.formed(formation.requiring(certificate.level())));
             book[0] = new PeerBook(formation, view::image);
             LeaderTable leaders = new LeaderTable();
+            SilentBrokers silent = new SilentBrokers(executor);
+            silent.listen(peers::silent);
+            leaders.listen(silent::leaderChanged);
             Heard heard = new Heard(
-                    leaders, broker -> logEnds(peers, broker, nanos), new FullDisks(nanos), new WallClocks(nanos));
-            heard.ofSilence.add(peers::silent);
+                    leaders,
+                    silent,
+                    broker -> logEnds(peers, broker, nanos),
+                    new FullDisks(nanos),
+                    new WallClocks(nanos));
             PayloadExchange exchange = new PayloadExchange(heard, nanos);
             streams = streams(config, directory, exchange, tls);
             exchange.attach(streams);
@@ -250,14 +255,16 @@ public final class Membership implements AutoCloseable {
     /** Receives the events of the streams: leaders, full disks, ended brokers, and the time on other brokers. */
     private static final class Heard implements PayloadEvents {
         private final LeaderTable leaders;
+        private final SilentBrokers silent;
         private final OtherLogs others;
         private final FullDisks fullDisks;
         private final WallClocks clocks;
-        private final List<IntConsumer> ofSilence = new CopyOnWriteArrayList<>();
         private volatile @Nullable RatisHost raft;
 
-        private Heard(LeaderTable leaders, OtherLogs others, FullDisks fullDisks, WallClocks clocks) {
+        private Heard(
+                LeaderTable leaders, SilentBrokers silent, OtherLogs others, FullDisks fullDisks, WallClocks clocks) {
             this.leaders = leaders;
+            this.silent = silent;
             this.others = others;
             this.fullDisks = fullDisks;
             this.clocks = clocks;
@@ -281,12 +288,15 @@ public final class Membership implements AutoCloseable {
         @Override
         public void connection(int broker, boolean isUp) {
             LOG.debug("Stream to broker {} {}", broker, isUp ? "is up" : "broke");
+            if (isUp) {
+                silent.connected(broker);
+            }
         }
 
         @Override
         public void silent(int broker) {
             LOG.info("Nothing is heard of broker {}: connections to it are closed", broker);
-            ofSilence.forEach(each -> each.accept(broker));
+            silent.silent(broker);
         }
 
         @Override
@@ -340,12 +350,8 @@ public final class Membership implements AutoCloseable {
                 voters, config.host(), config.raftPort(), exchange, events, retained, new MembersWire(tls, book));
     }
 
-    /**
-     * Adds a listener for the id of a broker that sends nothing any more. Such a broker hangs, or the network to it is
-     * interrupted. The listener must not block.
-     */
-    public void onSilent(IntConsumer listener) {
-        heard.ofSilence.add(listener);
+    public SilentBrokers silentBrokers() {
+        return heard.silent;
     }
 
     /** Makes replicas here start an election, from now on, when the broker of their leader has died. */
