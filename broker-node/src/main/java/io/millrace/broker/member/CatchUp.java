@@ -28,9 +28,7 @@ final class CatchUp {
     private final int self;
     private final LongSupplier nanos;
     private final Set<Integer> done = ConcurrentHashMap.newKeySet();
-
-    /** Each leader's last answer. The next look compares with it: under load a follower never has the newest entry. */
-    private final Map<Integer, Long> answered = new HashMap<>();
+    private final CatchUpTargets targets = new CatchUpTargets();
 
     CatchUp(OwnReplicas own, LeaderTable leaders, PeerClient peers, int self, LongSupplier nanos) {
         this.own = own;
@@ -50,7 +48,7 @@ final class CatchUp {
      */
     void look() {
         done.retainAll(own.shards().ids()); // a replica that was closed must catch up again
-        answered.keySet().retainAll(own.shards().ids());
+        targets.retain(own.shards().ids());
         Map<Integer, Set<Integer>> byLeader = new TreeMap<>();
         for (int shard : own.shards().ids()) {
             if (done.contains(shard)) {
@@ -73,15 +71,15 @@ final class CatchUp {
         } catch (FaultException e) {
             return;
         }
-        List<ReplicaState> ours = own.states();
+        Map<Integer, Long> ours = new HashMap<>();
+        own.states().forEach(state -> ours.put(state.shard(), state.appliedIndex()));
         for (ReplicaState state : theirs) {
-            if (state.leading() && shards.contains(state.shard())) {
-                Long before = answered.put(state.shard(), state.appliedIndex());
-                long wanted = before == null ? state.appliedIndex() : before;
-                if (ours.stream().anyMatch(one -> one.shard() == state.shard() && one.appliedIndex() >= wanted)) {
-                    done.add(state.shard());
-                    answered.remove(state.shard());
-                }
+            Long applied = ours.get(state.shard());
+            if (applied != null
+                    && state.leading()
+                    && shards.contains(state.shard())
+                    && targets.isReached(state.shard(), applied, state.appliedIndex())) {
+                done.add(state.shard());
             }
         }
     }
