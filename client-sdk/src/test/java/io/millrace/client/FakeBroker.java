@@ -16,6 +16,7 @@ import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.record.KeyRanges;
 import io.millrace.record.LogRecord;
+import io.millrace.testing.FreePorts;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.ClaimRequest;
@@ -176,7 +177,7 @@ final class FakeBroker implements AutoCloseable {
     FakeBroker(FakeState state) {
         this.state = state;
         this.lock = state.lock;
-        this.server = start(0);
+        this.server = start(FreePorts.take(1).get(0)); // a restart needs the same port
         this.port = server.getPort();
         synchronized (lock) {
             state.brokers.add(this);
