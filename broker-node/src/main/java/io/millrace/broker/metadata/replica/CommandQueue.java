@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * meanwhile are the next one, since an entry costs much more than a command. Thread safe.
  *
  * <p>Callers that make many changes send the next one when they have their answer. So after an entry with many commands,
- * the next entry waits briefly until about as many have arrived again. Otherwise the first caller would take an entry of
+ * the next entry waits briefly until as many have arrived again. Otherwise the first caller would take an entry of
  * its own, and the callers would split into groups that wait for each other.
  */
 final class CommandQueue {
@@ -40,7 +40,7 @@ final class CommandQueue {
     private static final int BURST = 8;
 
     /** Maximum wait for the next burst, from the answers to the last one. */
-    private static final long BURST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
+    private static final long BURST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
 
     /** The room that a command takes in an entry beside its own bytes. */
     private static final int COMMAND_OVERHEAD = 8;
@@ -152,7 +152,7 @@ final class CommandQueue {
         }
         var unused = entry.whenComplete((results, failure) -> {
             burstDueNanos = nanos.getAsLong() + BURST_WAIT_NANOS;
-            expected = some.size() < BURST ? 0 : Math.min(MOST_IN_ENTRY, waiting.size() + some.size() * 7 / 8);
+            expected = some.size() < BURST ? 0 : Math.min(MOST_IN_ENTRY, waiting.size() + some.size());
             written();
             for (int i = 0; i < some.size(); i++) {
                 complete(some.get(i).change(), results == null ? null : results.get(i), failure);
