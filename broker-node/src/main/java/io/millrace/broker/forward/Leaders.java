@@ -12,13 +12,13 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.broker.tls.PeerTls;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.Map;
 import java.util.SortedSet;
@@ -40,9 +40,6 @@ public final class Leaders implements AutoCloseable {
 
     /** Maximum number of bytes of one call that the network may deliver before they are requested. */
     private static final int WINDOW_BYTES = 256 << 10;
-
-    /** With Netty's default of 64 KiB, a batch would take several writes to the socket. */
-    private static final WriteBufferWaterMark UNWRITTEN = new WriteBufferWaterMark(256 << 10, 1 << 20);
 
     private static final int MESSAGE_OVERHEAD_BYTES = 1 << 20;
 
@@ -175,7 +172,7 @@ public final class Leaders implements AutoCloseable {
                 .disableRetry()
                 .flowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(maxMessageBytes)
-                .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNWRITTEN)
+                .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WriteBuffers.BULK)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
                 // Detects a leader that is frozen or cut off. If there is a peer stream to it, silent() is called
                 // sooner.

@@ -16,6 +16,7 @@ import io.millrace.broker.core.LeaderWait;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.net.LimitedServerChannel;
+import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
 import io.millrace.broker.rpc.admin.EraseCalls;
@@ -49,7 +50,6 @@ import io.millrace.v1.QueueServiceGrpc;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.WriteBufferWaterMark;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -84,12 +84,6 @@ public final class GrpcServer {
      * may have in transit.
      */
     private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
-
-    /**
-     * Limits of a connection's bytes that are framed but not yet written to the socket. Netty's default of 64 KiB
-     * causes sixteen small writes for each megabyte, and a fifth more work in a replay.
-     */
-    private static final WriteBufferWaterMark UNWRITTEN = new WriteBufferWaterMark(256 << 10, 1 << 20);
 
     private static final int KEEP_ALIVE_SECONDS = 30;
 
@@ -159,7 +153,7 @@ public final class GrpcServer {
                 .maxInboundMessageSize(settings.maxBatchBytes() + MESSAGE_OVERHEAD_BYTES)
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .withChildOption(ChannelOption.ALLOCATOR, BUFFERS)
-                .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNWRITTEN)
+                .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WriteBuffers.BULK)
                 .maxConcurrentCallsPerConnection(settings.maxCallsPerConnection())
                 // Closes connections of clients that are frozen or cut off, which frees their resources.
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

@@ -177,13 +177,13 @@ final class RocksPartitionIndex implements PartitionIndex {
     private void write(Overlay changes, AppliedMark mark) {
         checkWritable();
         MetaRows.checkRising(applied, mark);
+        changes.put(Family.META, MetaRows.MARK_KEY, MetaRows.mark(mark));
         long number = commitsBegun.incrementAndGet();
         try {
             store.enter();
             try {
                 batch.clear();
                 fill(changes);
-                batch.put(handle(Family.META), MetaRows.MARK_KEY, MetaRows.mark(mark));
                 store.database().write(store.settings().write(), batch);
             } finally {
                 store.leave();
@@ -192,7 +192,6 @@ final class RocksPartitionIndex implements PartitionIndex {
             throw fail(RocksErrors.of("Writing the index", e));
         }
         changes.forEach(cache);
-        cache.delete(Family.META, MetaRows.MARK_KEY);
         applied = mark;
         commitsDone = number;
     }

@@ -83,11 +83,7 @@ final class RowCache implements Overlay.Changes {
     @Override
     public void put(Family family, byte[] key, byte[] value) {
         Key row = new Key(family, key);
-        if (fits(row, value)) {
-            rows.replace(row, value.clone());
-        } else {
-            rows.remove(row);
-        }
+        rows.computeIfPresent(row, (any, before) -> fits(row, value) ? value.clone() : null);
     }
 
     @Override

@@ -139,7 +139,7 @@ final class OpenQueue {
             bits.dropBelow(mark.low(), low);
             mark = mark.withBounds(low, mark.horizon());
         }
-        if (mark.horizon() != before.horizon() || mark.low() != before.low() || !mark.equals(before)) {
+        if (mark.differsFrom(before)) {
             QueueRows.put(rows, keys, mark);
         }
     }

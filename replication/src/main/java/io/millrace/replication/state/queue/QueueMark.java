@@ -15,6 +15,11 @@ public record QueueMark(long low, long horizon, int attempts, QueueCounts counts
         return new QueueMark(start, start, 0, QueueCounts.NONE, QueueOrders.NONE);
     }
 
+    /** Compares the bounds first. They usually differ, and the other components take longer to compare. */
+    boolean differsFrom(QueueMark other) {
+        return horizon != other.horizon || low != other.low || !equals(other);
+    }
+
     QueueMark withBounds(long newLow, long newHorizon) {
         return new QueueMark(newLow, newHorizon, attempts, counts, orders);
     }
