@@ -9,11 +9,14 @@ import os
 import re
 import selectors
 import socket
+import statistics
 import struct
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 HOME = Path(__file__).resolve().parent.parent
@@ -163,26 +166,42 @@ class Brokers:
             process.wait(60)
 
 
-def measure(count: int, options: argparse.Namespace) -> dict[str, float]:
+@contextmanager
+def warm_brokers(count: int, options: argparse.Namespace) -> Iterator[Brokers]:
+    """Starts brokers and declares the first queues: a fresh JVM interprets its first calls, and they load classes."""
     with tempfile.TemporaryDirectory() as folder:
         brokers = Brokers(count, Path(folder), options.heap)
         try:
             brokers.await_ready()
-            # A fresh JVM interprets its first calls, and they load classes.
             cold = declare(brokers.ports, options.warm_up, options.connections, "warm-up")
             print(f"{count} broker(s): the first {options.warm_up:,} queues after the start, while the JVMs compile: {cold:,.0f} a second")
             time.sleep(options.settle)
-            cores, heap = brokers.idle_cores(options.idle), brokers.heap()
-            cpu = brokers.cpu_seconds()
-            rate = declare(brokers.ports, options.queues, options.connections, "queue")
-            cpu = brokers.cpu_seconds() - cpu
-            time.sleep(options.settle)
-            more = brokers.idle_cores(options.idle) - cores
-            each = (brokers.heap() - heap) / options.queues
-            print(f"{count} broker(s): {1e3 * cpu / options.queues:.2f} ms of processor time for a declare, of all brokers together")
-            return dict(zip(AIMS, (rate, each, 100 * more)))
+            yield brokers
         finally:
             brokers.stop()
+
+
+def declare_all(brokers: Brokers, options: argparse.Namespace) -> float:
+    before = brokers.cpu_seconds()
+    rate = declare(brokers.ports, options.queues, options.connections, "queue")
+    each = 1e3 * (brokers.cpu_seconds() - before) / options.queues
+    print(f"  the next {options.queues:,}: {rate:,.0f} a second; {each:.2f} ms of processor time for a declare, of all brokers together")
+    return rate
+
+
+def measure(count: int, options: argparse.Namespace) -> dict[str, float]:
+    """The rate is the median of all rounds, each with new brokers. The last round also measures the idle queues."""
+    rates = []
+    for _ in range(options.rounds - 1):
+        with warm_brokers(count, options) as brokers:
+            rates.append(declare_all(brokers, options))
+    with warm_brokers(count, options) as brokers:
+        cores, heap = brokers.idle_cores(options.idle), brokers.heap()
+        rates.append(declare_all(brokers, options))
+        time.sleep(options.settle)
+        more = brokers.idle_cores(options.idle) - cores
+        each = (brokers.heap() - heap) / options.queues
+    return dict(zip(AIMS, (statistics.median(rates), each, 100 * more)))
 
 
 def main() -> int:
@@ -191,8 +210,9 @@ def main() -> int:
     parser.add_argument("--connections", type=int, default=100)
     parser.add_argument("--brokers", default="1,3", help="sizes of the clusters, with commas (default: %(default)s)")
     parser.add_argument("--warm-up", type=int, default=5_000, help="queues that are declared before the measurement (default: %(default)s)")
+    parser.add_argument("--rounds", type=int, default=3, help="measurements of the declares a second (default: %(default)s)")
     parser.add_argument("--heap", default="512m", help="of each broker (default: %(default)s)")
-    parser.add_argument("--settle", type=float, default=20, help="seconds before idle brokers are measured")
+    parser.add_argument("--settle", type=float, default=20, help="seconds of rest before each measurement")
     parser.add_argument("--idle", type=float, default=20, help="seconds for which idle brokers are measured")
     options = parser.parse_args()
     missed = False
