@@ -1,5 +1,5 @@
 #!/bin/bash
-# Shows that RabbitMQ's clients work unchanged. Runs for about eight minutes on two cores. Needs port 5672, and Debian's python3-pika.
+# Shows that RabbitMQ's clients work unchanged. Runs for about 15 minutes on two cores. Needs port 5672, and Debian's python3-pika.
 #
 #   integration-tests/show/amqp.sh           with the tests of RabbitMQ's Go client, where Debian's
 #                                            golang-github-rabbitmq-amqp091-go-dev and golang-go are installed,
@@ -82,7 +82,7 @@ if wanted 2; then
 fi
 
 if wanted 3; then
-  title "3. Every confirmed task is done, though a worker and the broker are killed; damaged frames; the codec beside RabbitMQ's"
+  title "3. Every confirmed task is done, though a worker and the brokers are killed; a frozen leader; damaged frames; the codec beside RabbitMQ's"
   tests "the listener's tests" '^amqp:|Tests run:.*(AmqpIT|Test)$' integration-tests \
     "JavaClientTest,ExchangeTest,TransactionTest,DelayLevelsTest,OtherClientsTest,FullDiskTest,BadClientTest,CodecTest,ChannelStateTest,RouteTableTest,DeathsTest,QueueLifeTest,ConsumerLifeTest" AmqpIT
 fi
@@ -160,6 +160,11 @@ if [ -n "$HARNESS" ] && wanted 9; then
   title "9. PerfTest with one producer and ten consumers, three brokers, beside RabbitMQ's quorum queues"
   benchmarks/amqp.py "$HARNESS" 2> "$OUT/duel.txt" | sed 's/^/  /'
   verdict "${PIPESTATUS[0]}" "3 times its messages a second with a prefetch of 100, at least its rate with 1, and no higher median"
+fi
+
+if wanted 10; then
+  title "10. Workers over gRPC: all partitions through one broker while the others fail, and dead letters at once"
+  tests "forwarded workers" '^forwarded:|Tests run:.*(IT|Test)$' integration-tests ForwardedWorkTest ForwardedQueueIT
 fi
 
 title "Result"

@@ -66,7 +66,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                         config.cluster().brokerId(),
                         core.partitions(),
                         around.silentBrokers(),
-                        limits.maxBatchBytes(),
+                        limits,
                         around.tls().peers(),
                         loops,
                         core.logins(),

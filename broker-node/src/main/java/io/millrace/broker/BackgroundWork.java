@@ -18,6 +18,7 @@ import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.topic.LedTopics;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.ops.NewProblems;
+import io.millrace.broker.queue.admin.DeadLetterTrigger;
 import io.millrace.broker.queue.admin.DeadLetters;
 import io.millrace.broker.repair.OtherReplicas;
 import io.millrace.broker.repair.Repairs;
@@ -160,13 +161,13 @@ record BackgroundWork(BrokerConfig config, Environment environment, StartedParts
         topics.changed();
     }
 
-    static void copyDeadLetters(DeadLetters letters, ScheduledExecutorService timers) {
-        every(
-                DEAD_LETTERS_EVERY,
-                DEAD_LETTERS_EVERY,
-                timers,
-                "Copying dead messages",
-                () -> letters.copy(CoreParts.METADATA_TIMEOUT.toNanos()));
+    /** Copies dead messages when they die. A periodic pass copies those that a failure or a former leader has left. */
+    static void copyDeadLetters(DeadLetters letters, Changes changes, ScheduledExecutorService timers) {
+        String what = "Copying dead messages";
+        long timeoutNanos = CoreParts.METADATA_TIMEOUT.toNanos();
+        changes.onDeath(new DeadLetterTrigger(
+                letters::isCopied, topic -> attempt(what, () -> letters.copy(topic, timeoutNanos)), timers)::died);
+        every(DEAD_LETTERS_EVERY, DEAD_LETTERS_EVERY, timers, what, () -> letters.copy(timeoutNanos));
     }
 
     /** Logs which brokers Kafka's clients cannot reach. {@code millrace cluster status} shows them as well. */
@@ -185,15 +186,14 @@ record BackgroundWork(BrokerConfig config, Environment environment, StartedParts
     private static void every(
             Duration first, Duration pause, ScheduledExecutorService timers, String what, Runnable task) {
         var unused = timers.scheduleWithFixedDelay(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (RuntimeException e) {
-                        LOG.error("{} failed; it is tried again", what, e);
-                    }
-                },
-                first.toMillis(),
-                pause.toMillis(),
-                TimeUnit.MILLISECONDS);
+                () -> attempt(what, task), first.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static void attempt(String what, Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException e) {
+            LOG.error("{} failed; it is tried again", what, e);
+        }
     }
 }

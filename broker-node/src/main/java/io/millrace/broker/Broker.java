@@ -287,7 +287,7 @@ public final class Broker implements AutoCloseable {
         register(wiring.metadata(), directory, tls.level(), more);
         background.completeQueues(core, changes);
         BackgroundWork.reconcile(core, own, timers);
-        BackgroundWork.copyDeadLetters(core.queues().deadLetters(), parts.timers("dead-letters"));
+        BackgroundWork.copyDeadLetters(core.queues().deadLetters(), changes, parts.timers("dead-letters"));
         grpc.started();
         ActiveMember member = active;
         if (member != null) {

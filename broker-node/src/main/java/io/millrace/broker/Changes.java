@@ -2,16 +2,19 @@ package io.millrace.broker;
 
 import io.millrace.replication.Leadership;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 /**
- * Notifies the parts of a broker of changes of leadership and metadata, in the order in which the parts registered.
+ * Notifies the parts of a broker of changes of leadership and metadata, and of dead messages, in the order in which the parts registered.
  * Parts register one after another while the broker starts. A part is not notified of earlier changes. Thread safe;
  * listeners run on the thread that reports the change.
  */
 final class Changes {
     private final List<LeadershipListener> ofLeadership = new CopyOnWriteArrayList<>();
     private final List<Runnable> ofMetadata = new CopyOnWriteArrayList<>();
+    private final List<Consumer<UUID>> ofDeaths = new CopyOnWriteArrayList<>();
 
     /** Must not block. */
     interface LeadershipListener {
@@ -24,6 +27,15 @@ final class Changes {
 
     void onMetadata(Runnable listener) {
         ofMetadata.add(listener);
+    }
+
+    /** @param listener gets the id of a topic whose queues have new dead messages; must not block */
+    void onDeath(Consumer<UUID> listener) {
+        ofDeaths.add(listener);
+    }
+
+    void messagesDied(UUID topic) {
+        ofDeaths.forEach(listener -> listener.accept(topic));
     }
 
     void leadershipChanged(int shard, Leadership leadership) {

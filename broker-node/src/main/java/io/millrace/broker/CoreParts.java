@@ -234,7 +234,12 @@ final class CoreParts {
             return null;
         }
         Leaders leaders = new Leaders(
-                self, partitions, Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()), joined.tls(), null);
+                self,
+                partitions,
+                Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()),
+                limits.maxCallsPerConnection(),
+                joined.tls(),
+                null);
         joined.silentBrokers().listen(leaders::silent);
         return new Forwarding(self, leaders, environment.nanos());
     }

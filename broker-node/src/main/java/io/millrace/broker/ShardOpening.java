@@ -123,7 +123,7 @@ final class ShardOpening {
             return shards == null ? null : shards.shard(id);
         });
         quarantineMetric(id);
-        return metrics.listener(id, leadership -> changes.leadershipChanged(id, leadership));
+        return metrics.listener(id, leadership -> changes.leadershipChanged(id, leadership), changes::messagesDied);
     }
 
     private void quarantineMetric(int id) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.client.BrowsedMessage;
+import io.millrace.client.ClientConfig;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Millrace;
@@ -136,7 +137,12 @@ class QueueChaosIT {
             try (Meanwhile producing = Meanwhile.run("producer", this::produce);
                     PlainWorker one = new PlainWorker("plain-1", name, brokers, ledger);
                     PlainWorker two = new PlainWorker("plain-2", name, brokers, ledger);
-                    QueueWorker three = client.work(name).concurrency(8).handle(slow)) {
+                    QueueWorker three = client.work(name).concurrency(8).handle(slow);
+                    MillraceClient forwarded = Millrace.connect(ClientConfig.builder()
+                            .bootstrap(cluster.bootstrap())
+                            .forward(true)
+                            .build());
+                    QueueWorker four = forwarded.work(name).concurrency(4).handle(slow)) {
                 while (System.nanoTime() < endNanos) {
                     System.out.println("queue: chaos: " + name + ": " + nemesis.strike());
                     faults++;
@@ -151,7 +157,7 @@ class QueueChaosIT {
                 standstillMillis += gaps.standstillMillis();
                 gaps.begin();
                 QueueWatch.awaitDone(client, name, RECOVERY);
-                assertThat(List.of(one, two, three)).doesNotContainNull();
+                assertThat(List.of(one, two, three, four)).doesNotContainNull();
             }
             assertThat(ledger.wrong()).as("-Dmillrace.seed=%d", SEED).isEmpty();
             check();

@@ -1,5 +1,7 @@
 package io.millrace.replication;
 
+import java.util.UUID;
+
 /** Receives events of a shard, for histograms. Called on the shard's own threads: must not block or throw. */
 public interface ShardListener {
     ShardListener NONE = new ShardListener() {};
@@ -12,6 +14,9 @@ public interface ShardListener {
 
     /** An entry was applied on this replica, whichever broker proposed it. */
     default void applied(int batches, long payloadBytes, long nanos) {}
+
+    /** An entry that this replica has applied left dead or expired messages in a queue of a topic. */
+    default void messagesDied(UUID topic) {}
 
     /** Bytes of the shard's log were made durable. {@code nanos}: the duration of the force alone. */
     default void forced(long nanos) {}

@@ -135,9 +135,8 @@ public final class AppendRelay {
 
         private Way(int broker) {
             this.broker = broker;
-            this.call = leaders.call(
+            this.call = leaders.stream(
                     broker,
-                    Leaders.Use.WRITE,
                     ProduceServiceGrpc.getProduceMethod(),
                     departure.watched(Origin.with(origin, CallOptions.DEFAULT)));
         }

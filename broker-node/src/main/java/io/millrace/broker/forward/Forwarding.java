@@ -19,12 +19,14 @@ import org.jspecify.annotations.Nullable;
  * Forwards requests of clients that can reach only this broker. This is the entry point of the package. Thread safe.
  */
 public final class Forwarding implements AutoCloseable {
+    private final int self;
     private final Leaders leaders;
     private final Outcomes outcomes;
     private final Traffic traffic = new Traffic();
     private final LongSupplier nanos;
 
     public Forwarding(int self, Leaders leaders, LongSupplier nanos) {
+        this.self = self;
         this.leaders = leaders;
         this.outcomes = new Outcomes(self);
         this.nanos = nanos;
@@ -91,6 +93,11 @@ public final class Forwarding implements AutoCloseable {
     /** Returns the calls that one broker answers as a whole. */
     public HomeCalls home() {
         return new HomeCalls(leaders, outcomes, traffic, nanos);
+    }
+
+    /** Whether this broker has an id. */
+    public boolean isSelf(int broker) {
+        return broker == self;
     }
 
     public Traffic traffic() {

@@ -9,6 +9,11 @@ import io.grpc.stub.ClientCalls;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.v1.GroupServiceGrpc;
+import io.millrace.v1.JoinRequest;
+import io.millrace.v1.JoinResponse;
+import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.WorkRequest;
+import io.millrace.v1.WorkResponse;
 import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -66,16 +71,18 @@ public record HomeCalls(Leaders leaders, Outcomes outcomes, Traffic traffic, Lon
     }
 
     /** Opens the stream of a group's member to its coordinator. @return null: this broker has to answer */
-    public @Nullable MemberRelay join(String group, MemberRelay.Back back) {
+    public @Nullable StreamRelay<JoinRequest, JoinResponse> join(String group, StreamRelay.Back<JoinResponse> back) {
         int leader = leaders.ofGroup(group);
-        return leader == Leaders.HERE
-                ? null
-                : MemberRelay.begin(
-                        leaders.call(
-                                leader,
-                                Leaders.Use.WRITE,
-                                GroupServiceGrpc.getJoinMethod(),
-                                Origin.with(Origin.current(), CallOptions.DEFAULT)),
-                        back);
+        return leader == Leaders.HERE ? null : relay(leader, GroupServiceGrpc.getJoinMethod(), back);
+    }
+
+    /** Opens the stream of a worker to another broker. @throws FaultException SHARD_UNAVAILABLE */
+    public StreamRelay<WorkRequest, WorkResponse> work(int broker, StreamRelay.Back<WorkResponse> back) {
+        return relay(broker, QueueServiceGrpc.getWorkMethod(), back);
+    }
+
+    private <Q, A> StreamRelay<Q, A> relay(int broker, MethodDescriptor<Q, A> method, StreamRelay.Back<A> back) {
+        CallOptions options = Origin.with(Origin.current(), CallOptions.DEFAULT);
+        return StreamRelay.begin(broker, leaders.stream(broker, method, options), outcomes, back);
     }
 }

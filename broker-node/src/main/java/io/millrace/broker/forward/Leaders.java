@@ -4,8 +4,12 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.Context;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -20,17 +24,20 @@ import io.millrace.error.Fault;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the leaders of partitions, and connects to them. There are two connections to each other broker, opened when
- * they are needed. One is for reads, so that waiting reads do not block appends. Forwarded calls are not marked. So a
+ * they are needed. One is for reads, so that waiting reads do not block appends. Streams get further connections, since a broker
+ * limits the calls of a connection. Forwarded calls are not marked. So a
  * broker with old metadata answers NOT_LEADER, and no request is forwarded twice. Thread safe; callbacks of the calls
  * run on network threads and must not block.
  */
@@ -52,6 +59,7 @@ public final class Leaders implements AutoCloseable {
     private final int self;
     private final Partitions partitions;
     private final int maxMessageBytes;
+    private final int maxStreams;
     private final PeerTls tls;
     private final @Nullable EventLoopGroup loops;
     private final Map<Way, Connection> connections = new ConcurrentHashMap<>();
@@ -62,20 +70,29 @@ public final class Leaders implements AutoCloseable {
         WRITE
     }
 
-    private record Way(int broker, Use use) {}
+    private record Way(int broker, Use use, int number) {}
 
-    private record Connection(BrokerEntry.Listener listener, ManagedChannel channel) {}
+    /** @param streams the number of open calls that {@link #stream} has created */
+    private record Connection(BrokerEntry.Listener listener, ManagedChannel channel, AtomicInteger streams) {}
 
     /** Creates one without TLS. */
-    Leaders(int self, Partitions partitions, int maxMessageBytes) {
-        this(self, partitions, maxMessageBytes, BrokerTls.NONE.peers(), null);
+    Leaders(int self, Partitions partitions, int maxMessageBytes, int maxCalls) {
+        this(self, partitions, maxMessageBytes, maxCalls, BrokerTls.NONE.peers(), null);
     }
 
     /**
      * @param maxMessageBytes maximum size of the batches in one message
+     * @param maxCalls maximum number of calls that the other brokers accept on a connection
      * @param loops the NIO event loops of the connections; null: those of gRPC
      */
-    public Leaders(int self, Partitions partitions, int maxMessageBytes, PeerTls tls, @Nullable EventLoopGroup loops) {
+    public Leaders(
+            int self,
+            Partitions partitions,
+            int maxMessageBytes,
+            int maxCalls,
+            PeerTls tls,
+            @Nullable EventLoopGroup loops) {
+        this.maxStreams = Math.max(1, maxCalls / 2); // the other half is for unary calls
         this.loops = loops;
         this.tls = tls;
         this.self = self;
@@ -128,7 +145,42 @@ public final class Leaders implements AutoCloseable {
      * SHARD_UNAVAILABLE
      */
     <Q, A> ClientCall<Q, A> call(int broker, Use use, MethodDescriptor<Q, A> method, CallOptions options) {
-        ManagedChannel channel = channel(broker, use);
+        return newCall(connection(new Way(broker, use, 0)).channel(), method, options);
+    }
+
+    /**
+     * Creates a call that stays open as long as a client does, on the first connection with room. The caller has to start
+     * it. @throws FaultException SHARD_UNAVAILABLE
+     */
+    <Q, A> ClientCall<Q, A> stream(int broker, MethodDescriptor<Q, A> method, CallOptions options) {
+        for (int number = 0; ; number++) {
+            Connection connection = connection(new Way(broker, Use.WRITE, number));
+            AtomicInteger streams = connection.streams();
+            if (streams.getAndUpdate(open -> Math.min(maxStreams, open + 1)) < maxStreams) {
+                return counted(newCall(connection.channel(), method, options), streams);
+            }
+        }
+    }
+
+    private static <Q, A> ClientCall<Q, A> counted(ClientCall<Q, A> call, AtomicInteger streams) {
+        return new SimpleForwardingClientCall<>(call) {
+            @Override
+            public void start(Listener<A> listener, Metadata headers) {
+                super.start(
+                        new SimpleForwardingClientCallListener<>(listener) {
+                            @Override
+                            public void onClose(Status status, Metadata trailers) {
+                                streams.decrementAndGet();
+                                super.onClose(status, trailers);
+                            }
+                        },
+                        headers);
+            }
+        };
+    }
+
+    private static <Q, A> ClientCall<Q, A> newCall(
+            ManagedChannel channel, MethodDescriptor<Q, A> method, CallOptions options) {
         if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
             channel.resetConnectBackoff();
         }
@@ -140,7 +192,8 @@ public final class Leaders implements AutoCloseable {
         }
     }
 
-    private ManagedChannel channel(int broker, Use use) {
+    private Connection connection(Way way) {
+        int broker = way.broker();
         BrokerEntry.Listener listener = listener(broker);
         if (listener == null) {
             throw Fault.of(
@@ -149,17 +202,15 @@ public final class Leaders implements AutoCloseable {
                             "It is not known where broker " + broker + " is. Try again.")
                     .asException();
         }
-        return connections
-                .compute(new Way(broker, use), (way, present) -> {
-                    if (present != null && present.listener().equals(listener)) {
-                        return present;
-                    }
-                    if (present != null) {
-                        present.channel().shutdown();
-                    }
-                    return new Connection(listener, dial(broker, listener));
-                })
-                .channel();
+        return connections.compute(way, (any, present) -> {
+            if (present != null && present.listener().equals(listener)) {
+                return present;
+            }
+            if (present != null) {
+                present.channel().shutdown();
+            }
+            return new Connection(listener, dial(broker, listener), new AtomicInteger());
+        });
     }
 
     private ManagedChannel dial(int broker, BrokerEntry.Listener listener) {
@@ -186,8 +237,8 @@ public final class Leaders implements AutoCloseable {
      * connection.
      */
     public void silent(int broker) {
-        for (Use use : Use.values()) {
-            Connection gone = connections.remove(new Way(broker, use));
+        for (Way way : List.copyOf(connections.keySet())) {
+            Connection gone = way.broker() == broker ? connections.remove(way) : null;
             if (gone != null) {
                 gone.channel().shutdownNow();
             }

@@ -10,6 +10,7 @@ import io.millrace.broker.access.Access;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
 import io.millrace.broker.cluster.SilentBrokers;
+import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -60,20 +61,20 @@ public final class RemoteQueues implements AutoCloseable {
 
     /**
      * @param self this broker
-     * @param maxBatchBytes the maximum size of a batch
      * @param loops the NIO event loops of the front-end, so that a forwarded message needs no other thread
      */
     public RemoteQueues(
             int self,
             Partitions partitions,
             SilentBrokers silentBrokers,
-            int maxBatchBytes,
+            BrokerConfig.Limits limits,
             PeerTls tls,
             EventLoopGroup loops,
             Logins logins,
             LongSupplier nanos) {
         Traffic traffic = new Traffic();
-        this.leaders = new Leaders(self, partitions, maxBatchBytes, tls, loops);
+        this.leaders =
+                new Leaders(self, partitions, limits.maxBatchBytes(), limits.maxCallsPerConnection(), tls, loops);
         silentBrokers.listen(leaders::silent);
         this.outcomes = new Outcomes(self);
         this.calls = new HomeCalls(leaders, outcomes, traffic, nanos);
@@ -128,9 +129,8 @@ public final class RemoteQueues implements AutoCloseable {
      * @param line called on network threads
      */
     public QueueDispatch.Session join(int broker, String queue, UUID id, boolean isPolling, WorkerLine line) {
-        ClientCall<WorkRequest, WorkResponse> call = leaders.call(
+        ClientCall<WorkRequest, WorkResponse> call = leaders.stream(
                 broker,
-                Leaders.Use.WRITE,
                 QueueServiceGrpc.getWorkMethod(),
                 Origin.within(own, () -> Origin.with(Origin.current(), CallOptions.DEFAULT)));
         return WorkRelay.begin(broker, isPolling ? polling(call) : call, outcomes, queue, id, line);

@@ -1,81 +1,104 @@
 package io.millrace.broker.forward;
 
 import io.grpc.ClientCall;
+import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
-import io.millrace.v1.JoinRequest;
-import io.millrace.v1.JoinResponse;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultCodec;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the stream of one member to a coordinator at another broker, one message at a time in each direction. Thread
- * safe.
+ * Forwards the stream of a group's member or of a worker to another broker, one message at a time in each direction.
+ * Thread safe.
+ *
+ * @param <Q> request
+ * @param <A> response
  */
-public final class MemberRelay {
-    private final Back back;
+public final class StreamRelay<Q, A> {
+    private final int broker;
+    private final Outcomes outcomes;
+    private final Back<A> back;
     private final AtomicBoolean owesReady = new AtomicBoolean();
-    private volatile @Nullable ClientCallStreamObserver<JoinRequest> requests;
+    private final AtomicBoolean isCancelled = new AtomicBoolean();
+    private volatile @Nullable ClientCallStreamObserver<Q> requests;
 
-    /** Receives the coordinator's messages. Called on network threads: must not block. */
-    public interface Back {
+    /** Receives the other broker's messages. Called on network threads: must not block. */
+    public interface Back<A> {
         /** The last request was sent: the next one may follow. */
         void ready();
 
-        /** Passes a response to the member. The next one comes after {@link MemberRelay#next}. */
-        void passBack(JoinResponse response);
+        /** Passes a response to the client. The next one comes after {@link StreamRelay#next}. */
+        void passBack(A response);
 
-        /** The coordinator ended the stream, or the stream broke. */
-        void ended();
+        /** @param why null: the other broker has completed the stream */
+        void ended(@Nullable Fault why);
     }
 
-    private MemberRelay(Back back) {
+    private StreamRelay(int broker, Outcomes outcomes, Back<A> back) {
+        this.broker = broker;
+        this.outcomes = outcomes;
         this.back = back;
     }
 
-    static MemberRelay begin(ClientCall<JoinRequest, JoinResponse> call, Back back) {
-        MemberRelay relay = new MemberRelay(back);
+    static <Q, A> StreamRelay<Q, A> begin(int broker, ClientCall<Q, A> call, Outcomes outcomes, Back<A> back) {
+        StreamRelay<Q, A> relay = new StreamRelay<>(broker, outcomes, back);
         var unused = ClientCalls.asyncBidiStreamingCall(call, relay.new Answers());
         return relay;
     }
 
-    private final class Answers implements ClientResponseObserver<JoinRequest, JoinResponse> {
+    private final class Answers implements ClientResponseObserver<Q, A> {
         @Override
-        public void beforeStart(ClientCallStreamObserver<JoinRequest> stream) {
+        public void beforeStart(ClientCallStreamObserver<Q> stream) {
             stream.disableAutoRequestWithInitial(1);
-            stream.setOnReadyHandler(MemberRelay.this::tellReady);
+            stream.setOnReadyHandler(StreamRelay.this::tellReady);
             requests = stream;
         }
 
         @Override
-        public void onNext(JoinResponse response) {
+        public void onNext(A response) {
             back.passBack(response);
         }
 
         @Override
         public void onError(Throwable failure) {
-            back.ended();
+            back.ended(FaultCodec.decode(outcomes.failed(
+                    broker, Status.fromThrowable(failure), Status.trailersFromThrowable(failure), false)));
         }
 
         @Override
         public void onCompleted() {
-            back.ended();
+            back.ended(null);
         }
     }
 
-    private ClientCallStreamObserver<JoinRequest> requests() {
-        ClientCallStreamObserver<JoinRequest> begun = requests;
-        if (begun == null) {
-            throw new IllegalStateException("the call has not begun");
-        }
-        return begun;
+    private ClientCallStreamObserver<Q> requests() {
+        return Objects.requireNonNull(requests, "the call has not begun");
     }
 
-    public void send(JoinRequest request) {
-        requests().onNext(request);
+    /** Sends a request. Called by one thread at a time, as is {@link #halfClose}. */
+    public void send(Q request) {
+        sendUnlessCancelled(() -> requests().onNext(request));
         owesReady.set(true);
         tellReady();
+    }
+
+    /** Tells the other broker that the client has sent its last request. */
+    public void halfClose() {
+        sendUnlessCancelled(requests()::onCompleted);
+    }
+
+    private void sendUnlessCancelled(Runnable send) {
+        try {
+            send.run();
+        } catch (IllegalStateException e) {
+            if (!isCancelled.get()) {
+                throw e;
+            }
+        }
     }
 
     private void tellReady() {
@@ -88,8 +111,10 @@ public final class MemberRelay {
         requests().request(1);
     }
 
-    /** Cancels the stream, since the member has disconnected. */
+    /** Cancels the stream, since the client's stream has ended. */
     public void cancel() {
-        requests().cancel("the member is gone", null);
+        if (isCancelled.compareAndSet(false, true)) {
+            requests().cancel("the client is gone", null);
+        }
     }
 }

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
@@ -298,10 +299,10 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * Returns a listener for the durations of one shard. {@code onLeadership} is notified of its leader and must not
-     * block.
+     * Returns a listener for the durations of one shard. {@code onLeadership} is notified of its leader, and
+     * {@code onDeath} of topics with new dead messages. They must not block.
      */
-    public ShardListener listener(int shard, Consumer<Leadership> onLeadership) {
+    public ShardListener listener(int shard, Consumer<Leadership> onLeadership, Consumer<UUID> onDeath) {
         Tags tags = tags(shard);
         Timer queued = timer("millrace.shard.queued", "Wait of an entry's oldest request for its proposal", tags);
         Timer applied = timer("millrace.shard.commit", "From proposal to applied on a majority", tags);
@@ -322,6 +323,11 @@ public final class Metrics implements AutoCloseable {
             @Override
             public void applied(int batches, long payloadBytes, long nanos) {
                 apply.record(nanos, TimeUnit.NANOSECONDS);
+            }
+
+            @Override
+            public void messagesDied(UUID topic) {
+                onDeath.accept(topic);
             }
 
             @Override

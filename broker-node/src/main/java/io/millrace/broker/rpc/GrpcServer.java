@@ -164,7 +164,7 @@ public final class GrpcServer {
                 .addStreamTracerFactory(arrivals)
                 .addTransportFilter(callers.certificates())
                 .intercept(answers)
-                .intercept(new ForwardMark())
+                .intercept(new ForwardMark(errors))
                 .intercept(callers)
                 .intercept(gate)
                 // The interceptor that is added last runs first, so the gate's errors have the request id too.
@@ -217,6 +217,7 @@ public final class GrpcServer {
                 .addService(new QueueService(
                         core.queues(),
                         core.partitions(),
+                        settings.forwarding(),
                         errors,
                         deadlines,
                         gate,

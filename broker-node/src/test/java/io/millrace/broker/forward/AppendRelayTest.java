@@ -47,7 +47,7 @@ final class AppendRelayTest {
     private final FakeLeader leader = new FakeLeader();
     private final AtomicInteger readied = new AtomicInteger();
     private final Traffic traffic = new Traffic();
-    private final Leaders leaders = new Leaders(1, partitions(port), 1 << 20);
+    private final Leaders leaders = new Leaders(1, partitions(port), 1 << 20, 256);
     private final AppendRelay relay =
             new AppendRelay(leaders, new Outcomes(1), traffic, readied::incrementAndGet, System::nanoTime);
     private @Nullable Server server;

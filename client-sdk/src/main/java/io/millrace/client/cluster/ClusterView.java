@@ -176,6 +176,17 @@ public final class ClusterView {
         return image == null ? null : image.leader(partition);
     }
 
+    /** Returns the id of the broker that was last described as the leader of a partition; -1: unknown. */
+    public int leaderId(String topic, int partition) {
+        TopicImage image = topics.get(topic);
+        return image == null || !image.hasPartition(partition) ? -1 : image.leaderIds()[partition];
+    }
+
+    /** Whether the client connects only to the bootstrap brokers, which forward its requests. */
+    public boolean isForwarded() {
+        return routing == Routing.FORWARDED;
+    }
+
     /**
      * Returns whether requests for a partition without a known leader should wait until {@link Listener#onChanged}. In
      * this case a refresh is in progress, and any other broker would only reject the records. Returns false if the

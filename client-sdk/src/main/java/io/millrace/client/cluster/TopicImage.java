@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param id 16 bytes
  * @param ranges for the placement RANGES; otherwise {@code null}
  * @param leaders by partition; {@code null}: unknown
+ * @param leaderIds the broker ids of the leaders, also of those without a known address; -1: unknown
  * @param epochs leader epochs by partition; -1: unknown. They never decrease, so outdated responses can be detected
  * @param fetchedAtNanos by the client's clock
  */
@@ -26,6 +27,7 @@ public record TopicImage(
         Placement placement,
         @Nullable KeyRanges ranges,
         @Nullable BrokerAddress[] leaders,
+        int[] leaderIds,
         int[] epochs,
         long fetchedAtNanos) {
 
@@ -35,15 +37,18 @@ public record TopicImage(
         int count = topic.getPartitionsCount();
         TopicImage known = before != null && before.id.equals(topic.getId()) ? before : null;
         @Nullable BrokerAddress[] leaders = new BrokerAddress[count];
+        int[] leaderIds = new int[count];
         int[] epochs = new int[count];
         int[] lows = new int[count];
         Arrays.fill(lows, -1);
         for (PartitionDescription each : topic.getPartitionsList()) {
             int partition = each.getPartition();
             leaders[partition] = brokers.get(each.getLeader());
+            leaderIds[partition] = each.getLeader();
             epochs[partition] = each.getLeaderEpoch();
             if (known != null && known.hasPartition(partition) && known.isNewer(partition, each)) {
                 leaders[partition] = known.leaders[partition];
+                leaderIds[partition] = known.leaderIds[partition];
                 epochs[partition] = known.epochs[partition];
             }
             if (each.getKeyHigh() > each.getKeyLow()) {
@@ -51,7 +56,8 @@ public record TopicImage(
             }
         }
         KeyRanges ranges = topic.getPlacement() == Placement.RANGES ? KeyRanges.of(lows) : null;
-        return new TopicImage(topic.getName(), topic.getId(), topic.getPlacement(), ranges, leaders, epochs, nowNanos);
+        return new TopicImage(
+                topic.getName(), topic.getId(), topic.getPlacement(), ranges, leaders, leaderIds, epochs, nowNanos);
     }
 
     /**
@@ -85,6 +91,6 @@ public record TopicImage(
     TopicImage withLeader(int partition, @Nullable BrokerAddress leader) {
         @Nullable BrokerAddress[] changed = leaders.clone();
         changed[partition] = leader;
-        return new TopicImage(name, id, placement, ranges, changed, epochs, fetchedAtNanos);
+        return new TopicImage(name, id, placement, ranges, changed, leaderIds, epochs, fetchedAtNanos);
     }
 }

@@ -2,6 +2,7 @@ package io.millrace.client.queue;
 
 import com.google.protobuf.ByteString;
 import io.millrace.client.queue.JobHandler.Outcome;
+import io.millrace.client.queue.QueueBrokers.Target;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.TalkStream;
 import io.millrace.v1.MessageSettlement;
@@ -28,6 +29,7 @@ final class BrokerLine {
     private static final int MOST_SETTLEMENTS = 1_000;
     private static final int MOST_UNANSWERED = 8;
 
+    private final Target target;
     private final BrokerAddress address;
     private final TalkStream<WorkRequest, WorkResponse> stream;
 
@@ -43,7 +45,7 @@ final class BrokerLine {
     private long credit;
     private long creditBytes;
     private boolean isWelcome;
-    private Set<BrokerAddress> others = Set.of();
+    private Set<Target> others = Set.of();
 
     /**
      * When a ping was sent.
@@ -81,10 +83,16 @@ final class BrokerLine {
         }
     }
 
-    BrokerLine(BrokerAddress address, TalkStream<WorkRequest, WorkResponse> stream, long machineNanos) {
+    /** @param address of the broker, or of the one that forwards to it */
+    BrokerLine(Target target, BrokerAddress address, TalkStream<WorkRequest, WorkResponse> stream, long machineNanos) {
+        this.target = target;
         this.address = address;
         this.stream = stream;
         this.heardNanos = machineNanos;
+    }
+
+    Target target() {
+        return target;
     }
 
     BrokerAddress address() {
@@ -106,13 +114,13 @@ final class BrokerLine {
     }
 
     /** @param otherLeaders other brokers that lead partitions, as this one knows */
-    void welcomed(Set<BrokerAddress> otherLeaders) {
+    void welcomed(Set<Target> otherLeaders) {
         isWelcome = true;
         others = otherLeaders;
         heard(0);
     }
 
-    Set<BrokerAddress> others() {
+    Set<Target> others() {
         return others;
     }
 

@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.queue.BrokerLine.Said;
 import io.millrace.client.queue.JobHandler.Outcome;
+import io.millrace.client.queue.QueueBrokers.Direct;
+import io.millrace.client.queue.QueueBrokers.Forwarded;
+import io.millrace.client.queue.QueueBrokers.Target;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.TalkStream;
 import io.millrace.error.ErrorCode;
@@ -19,10 +22,10 @@ import io.millrace.v1.WorkResponse;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -31,7 +34,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +64,7 @@ public final class JobLoop {
     private static final Outcome EXTENDED = new Outcome(SettleAs.EXTEND, -1, "");
 
     private final ClusterView cluster;
+    private final QueueBrokers brokers;
     private final JobSettings settings;
     private final Time time;
     private final LongSupplier machineNanos;
@@ -73,7 +76,7 @@ public final class JobLoop {
     private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
 
     // Owned by the worker's thread.
-    private final Map<BrokerAddress, BrokerLine> lines = new HashMap<>();
+    private final Map<Target, BrokerLine> lines = new HashMap<>();
 
     private final Map<Place, HeldJob> held = new LinkedHashMap<>();
     private final Deque<HeldJob> unsaid = new ArrayDeque<>();
@@ -104,6 +107,7 @@ public final class JobLoop {
             ExecutorService handlerThreads,
             String name) {
         this.cluster = cluster;
+        this.brokers = new QueueBrokers(cluster, settings.topic());
         this.settings = settings;
         this.leaseNanos = settings.leaseNanos();
         this.time = time;
@@ -208,43 +212,40 @@ public final class JobLoop {
 
     /** Opens a stream to each broker that leads a partition, or to any broker if no leader is known. */
     private void follow() {
-        Set<BrokerAddress> wanted = new HashSet<>();
-        var topic = cluster.cached(settings.topic());
-        for (int partition = 0; topic != null && partition < topic.partitionCount(); partition++) {
-            BrokerAddress leader = cluster.leader(settings.topic(), partition);
-            if (leader != null) {
-                wanted.add(leader);
-            }
-        }
+        Set<Target> wanted = brokers.leaders();
         if (wanted.isEmpty()) {
-            wanted.add(cluster.anyBroker());
+            wanted.add(new Direct(cluster.anyBroker()));
         } else {
             // Connected brokers may know of a new leader earlier than the broker that has returned the metadata.
             lines.values().forEach(line -> wanted.addAll(line.others()));
         }
         wanted.stream().filter(broker -> !lines.containsKey(broker)).forEach(this::connect);
         for (BrokerLine line : List.copyOf(lines.values())) {
-            boolean isLeader = wanted.contains(line.address());
-            if (!isLeader && line.isSilent(machineNanos.getAsLong(), graceNanos)) {
+            boolean isLeader = wanted.contains(line.target());
+            // On a forwarded stream the silent broker may be the one that forwards.
+            boolean isReplaceable = !isLeader || line.target() instanceof Forwarded;
+            if (isReplaceable && line.isSilent(machineNanos.getAsLong(), graceNanos)) {
                 // The broker will not respond to the pending settlements; they are sent to the new leader.
-                line.cancel("another broker leads");
+                line.cancel("the broker is silent");
                 closed(line, Fault.of(ErrorCode.CANCELLED, "broker/" + line.address(), "It is silent."));
                 continue;
             }
             boolean isNeeded =
                     isLeader || !line.isQuiet() || held.values().stream().anyMatch(job -> job.line() == line);
             if (!isNeeded) {
-                lines.remove(line.address());
+                lines.remove(line.target());
                 line.end();
             }
         }
     }
 
-    private void connect(BrokerAddress broker) {
+    private void connect(Target target) {
+        BrokerAddress broker = brokers.address(target);
+        OptionalInt forwardTo = target instanceof Forwarded to ? OptionalInt.of(to.broker()) : OptionalInt.empty();
         BrokerLine[] line = new BrokerLine[1];
         try {
             TalkStream<WorkRequest, WorkResponse> stream = cluster.connection(broker)
-                    .openWork(new TalkStream.Listener<>() {
+                    .openWork(forwardTo, new TalkStream.Listener<>() {
                         @Override
                         public void onMessage(WorkResponse message) {
                             run(() -> hear(line[0], message));
@@ -255,8 +256,8 @@ public final class JobLoop {
                             run(() -> closed(line[0], why));
                         }
                     });
-            line[0] = new BrokerLine(broker, stream, machineNanos.getAsLong());
-            lines.put(broker, line[0]);
+            line[0] = new BrokerLine(target, broker, stream, machineNanos.getAsLong());
+            lines.put(target, line[0]);
             line[0].hello(settings.queue(), session, settings.clientId(), time.nanos(), machineNanos.getAsLong());
         } catch (FaultException e) {
             LOG.debug("No stream to {}", broker, e);
@@ -264,7 +265,7 @@ public final class JobLoop {
     }
 
     private void closed(BrokerLine line, Fault why) {
-        if (!lines.remove(line.address(), line)) {
+        if (!lines.remove(line.target(), line)) {
             return;
         }
         line.open().forEach(said -> {
@@ -295,7 +296,7 @@ public final class JobLoop {
     }
 
     private void hear(BrokerLine line, WorkResponse message) {
-        if (lines.get(line.address()) != line) {
+        if (lines.get(line.target()) != line) {
             return;
         }
         switch (message.getMessageCase()) {
@@ -314,9 +315,7 @@ public final class JobLoop {
             cluster.onSilent(settings.topic(), line.address()); // the leaders have changed, so refresh them
             retrySoon();
         }
-        line.welcomed(welcome.getOthersList().stream()
-                .map(other -> new BrokerAddress(other.getHost(), other.getPort()))
-                .collect(Collectors.toUnmodifiableSet()));
+        line.welcomed(brokers.named(welcome));
         topUp();
     }
 
@@ -385,8 +384,8 @@ public final class JobLoop {
 
     /** Returns the line to the leader of the partition, which may not be the broker that delivered the message. */
     private @Nullable BrokerLine lineFor(HeldJob job) {
-        BrokerAddress leader = cluster.leader(settings.topic(), job.message().getPartition());
-        BrokerLine line = lines.get(leader == null ? job.line().address() : leader);
+        Target leader = brokers.leader(job.message().getPartition());
+        BrokerLine line = lines.get(leader == null ? job.line().target() : leader);
         return line != null && line.isWelcome() ? line : null;
     }
 
@@ -514,9 +513,9 @@ public final class JobLoop {
      * asked to take over the lease.
      */
     private boolean isMoved(HeldJob job) {
-        BrokerAddress leader = cluster.leader(settings.topic(), job.message().getPartition());
-        return lines.get(job.line().address()) != job.line()
-                || (leader != null && !leader.equals(job.line().address()));
+        Target leader = brokers.leader(job.message().getPartition());
+        return lines.get(job.line().target()) != job.line()
+                || (leader != null && !leader.equals(job.line().target()));
     }
 
     private void extend(HeldJob job, long now) {

@@ -35,6 +35,7 @@ import io.millrace.v1.WhoAmIRequest;
 import io.millrace.v1.WhoAmIResponse;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
+import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -60,6 +61,10 @@ public final class Connection {
      * leader.
      */
     static final Metadata.Key<String> FORWARD = Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Header: the id of the broker to which a worker's stream is forwarded. */
+    private static final Metadata.Key<String> BROKER =
+            Metadata.Key.of("millrace-broker", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final int RENEWAL_SECONDS = 10;
 
@@ -238,11 +243,17 @@ public final class Connection {
     /**
      * Opens the stream of a queue worker. The listener is called on a network thread, or on this thread before the
      * method returns. It must not block.
+     *
+     * @param forwardTo the broker that is to serve the stream, if the connected one forwards it
      */
-    public TalkStream<WorkRequest, WorkResponse> openWork(TalkStream.Listener<WorkResponse> listener) {
+    public TalkStream<WorkRequest, WorkResponse> openWork(
+            OptionalInt forwardTo, TalkStream.Listener<WorkResponse> listener) {
         connectNow();
+        Metadata headers = new Metadata();
+        forwardTo.ifPresent(broker -> headers.put(BROKER, Integer.toString(broker)));
+        Channel routed = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
         return new TalkStream<>(
-                address, channel.newCall(QueueServiceGrpc.getWorkMethod(), CallOptions.DEFAULT), listener);
+                address, routed.newCall(QueueServiceGrpc.getWorkMethod(), CallOptions.DEFAULT), listener);
     }
 
     /** Skips gRPC's own backoff, which increases to minutes: the caller has waited for its own backoff already. */

@@ -177,7 +177,18 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
             throw e;
         }
         listener.applied(header.parts().size(), payload == null ? 0 : payload.length(), nanoTime.getAsLong() - start);
+        reportDeaths(header.commands(), result.results());
         return result;
+    }
+
+    private void reportDeaths(List<ShardCommand> commands, List<CommandResult> results) {
+        for (int i = 0; i < commands.size(); i++) {
+            if (commands.get(i) instanceof ShardCommand.OnQueue command
+                    && results.get(i) instanceof CommandResult.QueueChanged changed
+                    && changed.result().hasDeaths()) {
+                listener.messagesDied(command.topic());
+            }
+        }
     }
 
     private static List<Partition> touched(EntryHeader header, EntryResult result, Rows rows) {

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * them, and reads the queue's state from its own replica. After a crash between the two steps a message is copied
  * again, under the same message id.
  *
- * <p>Blocks. Used by one thread at a time.
+ * <p>Thread safe. Copies block, and run one at a time: otherwise two of them would copy the same message.
  */
 public final class DeadLetters {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetters.class);
@@ -50,8 +50,7 @@ public final class DeadLetters {
     private final PlainRecords publisher;
     private final LongSupplier nanos;
 
-    private final SelectedTopics copied =
-            new SelectedTopics(topic -> topic.queues().values().stream().anyMatch(DeadLetters::isCopied));
+    private final SelectedTopics copied = new SelectedTopics(DeadLetters::hasTarget);
 
     /** Offsets that were copied and removed, which this broker's replica may not have applied yet. */
     private final Map<Source, Set<Long>> done = new HashMap<>();
@@ -69,15 +68,31 @@ public final class DeadLetters {
     }
 
     /** Copies the current dead messages. A fault is logged, and the rest of the queue is left for the next call. */
-    public void copy(long timeoutNanos) {
-        for (Topic topic : copied.in(partitions.image().topics())) {
+    public synchronized void copy(long timeoutNanos) {
+        copied.in(partitions.image().topics()).forEach(topic -> copy(topic.id(), timeoutNanos));
+    }
+
+    /** Does the same for the queues of one topic. */
+    public synchronized void copy(UUID id, long timeoutNanos) {
+        Topic topic = partitions.image().topic(id);
+        if (topic != null) {
             topic.queues().values().stream()
-                    .filter(DeadLetters::isCopied)
+                    .filter(DeadLetters::hasTarget)
                     .forEach(queue -> copy(new Named(topic, queue), timeoutNanos));
         }
     }
 
-    private static boolean isCopied(QueueEntry queue) {
+    /** Whether a queue of a topic has a dead-letter topic. Any thread; does not block. */
+    public boolean isCopied(UUID id) {
+        Topic topic = partitions.image().topic(id);
+        return topic != null && hasTarget(topic);
+    }
+
+    private static boolean hasTarget(Topic topic) {
+        return topic.queues().values().stream().anyMatch(DeadLetters::hasTarget);
+    }
+
+    private static boolean hasTarget(QueueEntry queue) {
         return queue.state() == QueueEntry.State.LIVE
                 && !queue.settings().deadLetterTopic().isEmpty();
     }

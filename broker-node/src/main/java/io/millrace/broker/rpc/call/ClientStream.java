@@ -42,6 +42,11 @@ public abstract class ClientStream<Q, A> implements StreamObserver<Q> {
     /** Called when the client has read its answers. */
     protected void taken() {}
 
+    /** Called when the client has sent its last request. */
+    protected void halfClosed() {
+        completeWhenDone();
+    }
+
     /** Called when the broker stops. The stream ends with its last answer, so that the client finds another broker. */
     protected void stop() {
         completeWhenDone();
@@ -122,6 +127,6 @@ public abstract class ClientStream<Q, A> implements StreamObserver<Q> {
         synchronized (lock) {
             isHalfClosed = true;
         }
-        completeWhenDone();
+        halfClosed();
     }
 }

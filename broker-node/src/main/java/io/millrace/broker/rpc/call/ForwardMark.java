@@ -6,6 +6,10 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.millrace.error.Fault;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.regex.Pattern;
 
 /**
  * Detects calls of clients that can reach only this broker: their metadata {@code millrace-forward} is "true". Thread
@@ -14,18 +18,42 @@ import io.grpc.ServerInterceptor;
 public final class ForwardMark implements ServerInterceptor {
     static final Metadata.Key<String> HEADER = Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final Context.Key<Boolean> KEY = Context.key("millrace-forward");
+    private static final Metadata.Key<String> BROKER =
+            Metadata.Key.of("millrace-broker", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Pattern BROKER_ID = Pattern.compile("[0-9]{1,9}");
+
+    /** Set on such a call: the broker that its metadata {@code millrace-broker} names. */
+    private static final Context.Key<OptionalInt> KEY = Context.key("millrace-forward");
+
+    private final Errors errors;
+
+    public ForwardMark(Errors errors) {
+        this.errors = errors;
+    }
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        return "true".equals(headers.get(HEADER))
-                ? Contexts.interceptCall(Context.current().withValue(KEY, true), call, headers, next)
-                : next.startCall(call, headers);
+        if (!"true".equals(headers.get(HEADER))) {
+            return next.startCall(call, headers);
+        }
+        String id = headers.get(BROKER);
+        if (id != null && !BROKER_ID.matcher(id).matches()) {
+            Fault fault = Errors.invalid("", "The metadata millrace-broker is not a number. Set it to a broker's id.");
+            call.close(Errors.described(fault), errors.trailers(fault));
+            return new ServerCall.Listener<>() {};
+        }
+        OptionalInt broker = id == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(id));
+        return Contexts.interceptCall(Context.current().withValue(KEY, broker), call, headers, next);
     }
 
     /** Whether the call whose handler runs on this thread is such a call. */
     public static boolean isOnCurrentCall() {
-        return Boolean.TRUE.equals(KEY.get());
+        return KEY.get() != null;
+    }
+
+    /** Returns the broker to which that call is to be forwarded, if the client names one. */
+    public static OptionalInt brokerOfCurrentCall() {
+        return Objects.requireNonNullElse(KEY.get(), OptionalInt.empty());
     }
 }

@@ -6,7 +6,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.forward.HomeCalls;
-import io.millrace.broker.forward.MemberRelay;
+import io.millrace.broker.forward.StreamRelay;
 import io.millrace.broker.group.GroupCoordinator;
 import io.millrace.broker.group.MemberLine;
 import io.millrace.broker.group.state.GroupAction;
@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Messages from the member arrive on the call's own serial thread, on which the first may block. Messages to the
  * member come from the coordinator's thread. The lock guards the response observer.
  */
-final class JoinStream extends ClientStream<JoinRequest, JoinResponse> implements MemberLine, MemberRelay.Back {
+final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
+        implements MemberLine, StreamRelay.Back<JoinResponse> {
     /** Maximum number of unread messages to the member, beyond what the network buffers. */
     private static final int MOST_UNREAD = 100;
 
@@ -57,7 +58,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse> implement
 
     private volatile List<String> topics = List.of();
     private volatile GroupCoordinator.@Nullable Member member;
-    private volatile @Nullable MemberRelay relay;
+    private volatile @Nullable StreamRelay<JoinRequest, JoinResponse> relay;
 
     @GuardedBy("lock")
     private int unread;
@@ -92,7 +93,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse> implement
     public void onNext(JoinRequest request) {
         try {
             GroupCoordinator.Member known = member;
-            MemberRelay elsewhere = relay;
+            StreamRelay<JoinRequest, JoinResponse> elsewhere = relay;
             if (elsewhere != null) {
                 elsewhere.send(request);
             } else if (known == null) {
@@ -116,7 +117,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse> implement
         }
         group = request.getHello().getGroup();
         topics = List.copyOf(request.getHello().getTopicsList());
-        MemberRelay elsewhere =
+        StreamRelay<JoinRequest, JoinResponse> elsewhere =
                 others == null ? null : others.join(request.getHello().getGroup(), this);
         if (elsewhere != null) {
             relay = elsewhere;
@@ -162,7 +163,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse> implement
         if (known != null) {
             known.broken();
         }
-        MemberRelay elsewhere = relay;
+        StreamRelay<JoinRequest, JoinResponse> elsewhere = relay;
         if (elsewhere != null) {
             elsewhere.cancel();
         }
@@ -212,7 +213,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse> implement
     /** Requests the next message from the relay, once the member has read the previous one. */
     @Override
     protected void taken() {
-        MemberRelay elsewhere = relay;
+        StreamRelay<JoinRequest, JoinResponse> elsewhere = relay;
         boolean isNext;
         synchronized (lock) {
             isNext = elsewhere != null && owesNext && !isEnded && responses.isReady();
@@ -225,7 +226,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse> implement
 
     /** Ends the stream. The member reconnects to this broker, which then finds the coordinator again. */
     @Override
-    public void ended() {
+    public void ended(@Nullable Fault why) {
         complete(null);
     }
 

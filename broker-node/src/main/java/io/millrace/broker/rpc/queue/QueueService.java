@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Numbers;
@@ -21,8 +22,10 @@ import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueHistory;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.rpc.call.Callers;
+import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
@@ -62,8 +65,10 @@ import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for work queues. It only translates between messages and the core. */
 public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
@@ -72,6 +77,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     private final QueueCore queues;
     private final Partitions partitions;
+    private final @Nullable Forwarding forwarding;
     private final Errors errors;
     private final Deadlines deadlines;
     private final Gate gate;
@@ -81,6 +87,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     public QueueService(
             QueueCore queues,
             Partitions partitions,
+            @Nullable Forwarding forwarding,
             Errors errors,
             Deadlines deadlines,
             Gate gate,
@@ -88,6 +95,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             InstantSource wallClock) {
         this.queues = queues;
         this.partitions = partitions;
+        this.forwarding = forwarding;
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
@@ -412,9 +420,12 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public StreamObserver<WorkRequest> work(StreamObserver<WorkResponse> responses) {
-        WorkStream stream = new WorkStream(
-                queues, new QueueLeaders(partitions), errors, gate, random, (ServerCallStreamObserver<WorkResponse>)
-                        responses);
+        var call = (ServerCallStreamObserver<WorkResponse>) responses;
+        OptionalInt broker = ForwardMark.brokerOfCurrentCall();
+        ClientStream<WorkRequest, WorkResponse> stream =
+                forwarding != null && broker.isPresent() && !forwarding.isSelf(broker.getAsInt())
+                        ? new ForwardedWork(forwarding.home(), broker.getAsInt(), errors, gate, call)
+                        : new WorkStream(queues, new QueueLeaders(partitions), errors, gate, random, call);
         stream.begin();
         return stream;
     }

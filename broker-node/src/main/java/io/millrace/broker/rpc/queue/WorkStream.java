@@ -18,9 +18,11 @@ import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.v1.Endpoint;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
@@ -106,12 +108,14 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
     }
 
     private WorkResponse welcome(Named known) {
+        Map<Integer, Endpoint> others = leaders.others(known.topic());
         return WorkResponse.newBuilder()
                 .setWelcome(WorkResponse.Welcome.newBuilder()
                         .setSessionId(IdBytes.of(id))
                         .setLeaseMillis(known.queue().settings().leaseMillis())
                         .setGraceMillis(QueueDispatch.GRACE.toMillis())
-                        .addAllOthers(leaders.others(known.topic())))
+                        .addAllOthers(others.values())
+                        .addAllOtherIds(others.keySet()))
                 .build();
     }
 

@@ -6,6 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The result of a {@link QueueChange}. */
 public sealed interface QueueResult {
+    /** Whether the change may have left dead or expired records. */
+    default boolean hasDeaths() {
+        return false;
+    }
 
     /** @param created the queue had no state on the partition before */
     record Attached(boolean created) implements QueueResult {}
@@ -31,12 +35,27 @@ public sealed interface QueueResult {
         public Settled {
             outcomes = List.copyOf(outcomes);
         }
+
+        @Override
+        public boolean hasDeaths() {
+            for (Outcome outcome : outcomes) {
+                if (outcome.record().isAside()) {
+                    return true;
+                }
+            }
+            return false;
+        }
     }
 
     record Redriven(int records) implements QueueResult {}
 
     /** @param records number of records that were not settled before */
-    record Retired(long timeMicros, int records) implements QueueResult {}
+    record Retired(long timeMicros, int records) implements QueueResult {
+        @Override
+        public boolean hasDeaths() {
+            return records > 0;
+        }
+    }
 
     /** @param again settled records in this range are delivered again */
     record Rewound(Range again) implements QueueResult {}
