@@ -20,6 +20,7 @@ import io.millrace.v1.AccessRule;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.ChangeRulesRequest;
+import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.CreateTokenRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.CreateUserRequest;
@@ -34,8 +35,11 @@ import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
 import io.millrace.v1.PublishResult;
+import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
+import io.millrace.v1.WorkRequest;
+import io.millrace.v1.WorkResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -191,5 +195,30 @@ final class SecuredClusterTest {
                         .listGroups(ListGroupsRequest.getDefaultInstance())
                         .getProblemsList())
                 .isEmpty();
+        checkWorkers(channel, ann, bob);
+    }
+
+    /** Bob may read the topic, but not its queue. */
+    private static void checkWorkers(ManagedChannel channel, String ann, String bob) {
+        var unused = forwarded(ann, QueueServiceGrpc.newBlockingStub(channel))
+                .createQueue(CreateQueueRequest.newBuilder()
+                        .setQueue("jobs")
+                        .setTopic("orders")
+                        .build());
+        Metadata atBroker2 = new Metadata();
+        atBroker2.put(Metadata.Key.of("millrace-broker", Metadata.ASCII_STRING_MARSHALLER), "2");
+        var queues = QueueServiceGrpc.newStub(channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(atBroker2));
+        WorkRequest hello = WorkRequest.newBuilder()
+                .setHello(WorkRequest.Hello.newBuilder().setQueue("jobs"))
+                .build();
+        try (var allowed = new TestCall<WorkRequest, WorkResponse>(forwarded(ann, queues)::work);
+                var refused = new TestCall<WorkRequest, WorkResponse>(forwarded(bob, queues)::work)) {
+            assertThat(allowed.send(hello).hasWelcome()).isTrue();
+            refused.sendOnly(hello);
+            assertThat(refused.failure())
+                    .hasMessageStartingWith("PERMISSION_DENIED")
+                    .hasMessageContaining("bob");
+        }
     }
 }
