@@ -7,9 +7,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * Notifies the parts of a broker of changes of leadership and metadata, and of dead messages, in the order in which the parts registered.
- * Parts register one after another while the broker starts. A part is not notified of earlier changes. Thread safe;
- * listeners run on the thread that reports the change.
+ * Notifies the parts of a broker of changes of leadership and metadata, and of dead messages, in the order in which the
+ * parts registered. Parts register one after another while the broker starts. A part is not notified of earlier changes.
+ * Thread safe; listeners run on the thread that reports the change.
  */
 final class Changes {
     private final List<LeadershipListener> ofLeadership = new CopyOnWriteArrayList<>();

@@ -95,7 +95,7 @@ public final class Forwarding implements AutoCloseable {
         return new HomeCalls(leaders, outcomes, traffic, nanos);
     }
 
-    /** Whether this broker has an id. */
+    /** Whether an id is that of this broker. */
     public boolean isSelf(int broker) {
         return broker == self;
     }

@@ -36,10 +36,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the leaders of partitions, and connects to them. There are two connections to each other broker, opened when
- * they are needed. One is for reads, so that waiting reads do not block appends. Streams get further connections, since a broker
- * limits the calls of a connection. Forwarded calls are not marked. So a
- * broker with old metadata answers NOT_LEADER, and no request is forwarded twice. Thread safe; callbacks of the calls
- * run on network threads and must not block.
+ * they are needed. One is for reads, so that waiting reads do not block appends. Streams get further connections, since
+ * a broker limits the calls of a connection. Forwarded calls are not marked. So a broker with old metadata answers
+ * NOT_LEADER, and no request is forwarded twice. Thread safe; callbacks of the calls run on network threads and must
+ * not block.
  */
 public final class Leaders implements AutoCloseable {
     /** This broker, which answers the request or returns the fault. */
