@@ -46,6 +46,11 @@ begin() { # a broker with default settings
   done
 }
 
+folder=integration-tests/clients/amqp
+if wanted 3 || wanted 6; then
+  [ -d $folder/node_modules ] || npm --prefix $folder ci --ignore-scripts --no-audit --no-fund --silent
+fi
+
 if wanted 1 || wanted 2 || wanted 4 || wanted 5 || wanted 6 || wanted 7; then begin; fi
 
 if wanted 1; then
@@ -117,8 +122,6 @@ fi
 
 if wanted 6; then
   title "6. Clients for Node and Ruby: confirms, returned messages, headers, priorities, expiration, 20 retries, as with RabbitMQ 3.10.8"
-  folder=integration-tests/clients/amqp
-  [ -d $folder/node_modules ] || npm --prefix $folder ci --ignore-scripts --no-audit --no-fund --silent
   node $folder/features.js 5672 > "$OUT/node.txt" 2>&1
   diff "$OUT/node.txt" $folder/features.txt
   verdict $? "amqplib for Node"
