@@ -95,6 +95,7 @@ class VerifyIT {
             underLoad(cluster);
             awaitEqual(cluster);
 
+            cluster.awaitLeadersInPlace();
             int leader = cluster.leader(TOPIC, 0);
             int follower = cluster.ids().stream()
                     .filter(id -> id != leader)

@@ -380,6 +380,19 @@ public final class ForkedCluster implements AutoCloseable {
         await(WHOLE_DEADLINE, this::flaw);
     }
 
+    /** Waits until each shard has its preferred leader, to which leadership returns after a restart. */
+    public void awaitLeadersInPlace() {
+        await(WHOLE_DEADLINE, () -> {
+            String flaw = flaw();
+            return flaw.isEmpty()
+                            && !client.admin().describeCluster().shards().stream()
+                                    .allMatch(shard -> shard.leader()
+                                            == shard.replicas().get(0).broker())
+                    ? "a shard lacks its preferred leader"
+                    : flaw;
+        });
+    }
+
     private void await(Duration patience, Supplier<String> flaws) {
         long deadline = System.nanoTime() + patience.toNanos();
         String last = "";
