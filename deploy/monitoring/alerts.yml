@@ -74,7 +74,7 @@ groups:
           description: 'The log of its coordinator {{ $labels.instance }} contains the group and partition.'
           runbook: docs/runbook.md#millracegroupstalled
       - alert: MillraceGroupFallsBehind
-        expr: 'max by (group, topic) (millrace_group_lag_seconds) > 600 and sum by (group, topic) (deriv(millrace_group_lag_records[15m])) > 0'
+        expr: 'max by (millrace_namespace, group, topic) (millrace_group_lag_seconds) > 600 and sum by (millrace_namespace, group, topic) (deriv(millrace_group_lag_records[15m])) > 0'
         for: 15m
         labels:
           severity: warning
@@ -91,7 +91,7 @@ groups:
           description: 'The log of {{ $labels.instance }}, which leads the partition, contains the queue.'
           runbook: docs/runbook.md#millracequeuestalled
       - alert: MillraceQueueGivesUp
-        expr: 'sum by (queue) (millrace_queue_dead_messages) - sum by (queue) (millrace_queue_dead_messages offset 15m) > 0'
+        expr: 'sum by (millrace_namespace, queue) (millrace_queue_dead_messages) - sum by (millrace_namespace, queue) (millrace_queue_dead_messages offset 15m) > 0'
         labels:
           severity: warning
         annotations:

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Shows that RabbitMQ's clients work unchanged. Runs for about 15 minutes on two cores. Needs port 5672, and Debian's python3-pika.
+# Shows that RabbitMQ's clients work unchanged. Runs for about 25 minutes on two cores. Needs port 5672, and Debian's python3-pika.
 #
 #   integration-tests/show/amqp.sh           with the tests of RabbitMQ's Go client, where Debian's
 #                                            golang-github-rabbitmq-amqp091-go-dev and golang-go are installed,
@@ -168,6 +168,16 @@ fi
 if wanted 10; then
   title "10. Workers over gRPC: all partitions through one broker while the others fail, and dead letters at once"
   tests "forwarded workers" '^forwarded:|Tests run:.*(IT|Test)$' integration-tests ForwardedWorkTest ForwardedQueueIT
+fi
+
+if wanted 11; then
+  title "11. Virtual hosts are namespaces: the same names, separate data and rights, for RabbitMQ's, Kafka's and gRPC clients"
+  tests namespaces '^namespaces:|Tests run:.*(IT|Test)$' integration-tests VirtualHostTest,NamespaceTest NamespacesIT
+fi
+
+if wanted 12; then
+  title "12. 10,000 queues with their topics over gRPC: created a second, heap and processor time while idle"
+  tests "declares over gRPC" '^queue:' integration-tests '' DeclaredQueuesIT -Dmillrace.queues=10000
 fi
 
 title "Result"

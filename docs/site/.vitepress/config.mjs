@@ -48,6 +48,7 @@ export default defineConfig({
         text: 'To run it',
         items: [
           page('Operations', '/docs/operations'),
+          page('Namespaces', '/docs/namespaces'),
           page('Configuration', '/docs/configuration'),
           page('Sizing', '/docs/sizing'),
           page('Upgrade', '/docs/upgrade'),

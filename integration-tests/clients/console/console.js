@@ -17,10 +17,10 @@ mkdirSync(pictures, { recursive: true });
 
 const base64 = (text) => Buffer.from(text).toString('base64');
 
-async function call(method, request) {
+async function call(method, request, headers = {}) {
   for (const begun = Date.now(); ;) {
     const response = await fetch(`${base}/api/millrace.v1.${method}`, {
-      method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(request),
+      method: 'POST', headers: { 'Content-Type': 'application/json', ...headers }, body: JSON.stringify(request),
     });
     const answer = await response.json();
     if (response.ok) return answer;
@@ -240,6 +240,21 @@ async function groupWork(browser) {
   await context.close();
 }
 
+/** A second namespace adds a choice. Each namespace shows its own topics. */
+async function namespaces(browser) {
+  await call('NamespaceService/CreateNamespace', { name: 'acme' });
+  await call('AdminService/CreateTopic', { name: 'carts', partitions: 1 }, { 'Millrace-Namespace': 'acme' });
+  const { page, context } = await open(browser, 'light');
+  await go(page, '#/topics');
+  await page.getByRole('link', { name: 'orders' }).waitFor();
+  assert.equal(await page.getByRole('link', { name: 'carts' }).count(), 0);
+  await page.getByLabel('Namespace').selectOption('acme');
+  await page.getByRole('link', { name: 'carts' }).waitFor();
+  assert.equal(await page.getByRole('link', { name: 'orders' }).count(), 0);
+  await page.screenshot({ path: join(pictures, 'namespace.png') });
+  await context.close();
+}
+
 async function errors(browser) {
   const { page, context } = await open(browser, 'light');
   await page.goto(`${base}/#/group/nobody`);
@@ -272,6 +287,7 @@ async function everything(browser) {
   await byKeyboard(browser);
   await queueWork(browser);
   await groupWork(browser);
+  await namespaces(browser);
   await errors(browser);
   await networkChanges(browser);
   for (let i = 0; i < 5; i++) await publish(40 * i);

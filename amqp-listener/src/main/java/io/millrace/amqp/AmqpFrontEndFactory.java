@@ -1,7 +1,7 @@
 package io.millrace.amqp;
 
-import io.millrace.amqp.core.AmqpExchanges;
 import io.millrace.amqp.core.AmqpQueues;
+import io.millrace.amqp.core.ExchangesByVhost;
 import io.millrace.amqp.core.Publisher;
 import io.millrace.amqp.core.QueueCare;
 import io.millrace.amqp.core.QueueWays;
@@ -74,7 +74,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         QueueWays ways = new QueueWays(core, others, around.calls(), around.nanos());
         AmqpQueues queues = new AmqpQueues(core, config, ways, around.health(), around.calls(), around.nanos());
         Publisher publisher = new Publisher(core, ways, loops, around.calls(), InstantSource.system(), around.nanos());
-        AmqpExchanges exchanges = new AmqpExchanges(core, queues, around.calls());
+        ExchangesByVhost exchanges = new ExchangesByVhost(core, queues, around.calls());
         QueueCare care = new QueueCare(core, queues, exchanges, ways, publisher, around.calls(), around.nanos());
         core.queues().dispatch().listen(care);
         Services services = new Services(
@@ -85,6 +85,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 new UncommittedBytes(core.budget().limitBytes(MemoryBudget.Lane.APPEND) / 4),
                 around.tls(),
                 core.clientLogins(),
+                core.namespaces(),
                 around.nanos(),
                 config.amqp().heartbeat(),
                 limits.maxBatchBytes() - PROPERTIES_BYTES);
@@ -101,6 +102,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
             throw e;
         }
         repeat(around, publisher::tidy, TIDY_PAUSE);
+        repeat(around, exchanges::tidy, TIDY_PAUSE);
         repeat(around, care::deleteUnused, LOOK_PAUSE);
         repeat(around, publisher::reportExpiring, LOOK_PAUSE);
         around.metrics().gauge("millrace.amqp.connections", "Connections of AMQP clients", server::connections);

@@ -7,6 +7,9 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
@@ -14,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -130,5 +134,38 @@ final class ClusterConsumersTest {
 
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> channel.queueDeclarePassive(queue).getMessageCount() == 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aVirtualHostIsTheSameAtAllBrokers(int broker) throws Exception {
+        String name = "host-" + broker;
+        try (MillraceClient client =
+                Millrace.connect("127.0.0.1:" + brokers.get(broker).grpcPort())) {
+            client.namespaces().create(name);
+        }
+        declareEverywhere(name, false);
+        List<Channel> channels = new ArrayList<>();
+        for (int i = 0; i < BROKERS; i++) {
+            ConnectionFactory clients = brokers.get((broker + i) % BROKERS).clients();
+            clients.setVirtualHost(name);
+            Connection connection = clients.newConnection();
+            connections.add(connection);
+            channels.add(connection.createChannel());
+        }
+        channels.get(0).queueDeclare(name, true, false, false, null);
+        channels.get(1).queueBind(name, "amq.direct", "k");
+        for (Channel channel : channels) {
+            channel.confirmSelect();
+            channel.basicPublish("amq.direct", "k", null, new byte[1]);
+            channel.waitForConfirmsOrDie(30_000);
+        }
+        assertThat(at(broker).messageCount(name)).isZero();
+        assertThat(channels.get(0).messageCount(name)).isEqualTo(BROKERS);
+        assertThat(channels.get(0).queuePurge(name).getMessageCount()).isEqualTo(BROKERS);
+        channels.get(2).basicPublish("", name, null, new byte[7]);
+        assertThat(await().until(() -> channels.get(0).basicGet(name, true), Objects::nonNull)
+                        .getBody())
+                .hasSize(7);
     }
 }

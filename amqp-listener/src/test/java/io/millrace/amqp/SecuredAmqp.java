@@ -42,6 +42,7 @@ final class SecuredAmqp implements AutoCloseable {
 
     private final Path authorities;
     private final Authority authority;
+    private final ClientConfig config;
     private final MillraceClient client;
 
     SecuredAmqp(Path directory, String... settings) throws Exception {
@@ -58,12 +59,19 @@ final class SecuredAmqp implements AutoCloseable {
         try (var reader = Files.newBufferedReader(data.resolve("admin.token"))) {
             token.load(reader);
         }
-        client = Millrace.connect(ClientConfig.builder()
+        config = ClientConfig.builder()
                 .bootstrap("127.0.0.1:" + broker.grpcPort())
                 .tls(TlsConfig.of(authorities))
                 .token(token.getProperty("token"))
-                .build());
+                .build();
+        client = Millrace.connect(config);
         access = client.access();
+    }
+
+    /** Connects to the gRPC port with a token; empty: as the administrator. */
+    MillraceClient connect(String namespace, String token) {
+        ClientConfig.Builder builder = config.toBuilder().namespace(namespace);
+        return Millrace.connect((token.isEmpty() ? builder : builder.token(token)).build());
     }
 
     /** Creates a user with {@link #PASSWORD}. */

@@ -99,6 +99,7 @@ public final class Broker implements AutoCloseable {
     private static final int PEER_THREADS = 16;
     private static final int CHECK_THREADS = 10;
     private static final int GROUP_THREADS = 16;
+    private static final int DECLARE_THREADS = 4;
     private static final int CONSOLE_THREADS = 6;
 
     private final BrokerConfig config;
@@ -233,7 +234,8 @@ public final class Broker implements AutoCloseable {
                         parts.stateThread("groups", environment.time()),
                         parts.pool("group-calls", GROUP_THREADS),
                         parts.stateThread("queues", environment.time()),
-                        parts.timers("passwords")),
+                        parts.timers("passwords"),
+                        parts.pool("declares", DECLARE_THREADS)),
                 metrics,
                 pendingLogins,
                 this::changeHere,

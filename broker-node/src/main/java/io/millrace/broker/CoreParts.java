@@ -28,10 +28,12 @@ import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.replica.ProducerIds;
+import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.net.PendingLogins;
@@ -44,6 +46,7 @@ import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.DeadLetters;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
+import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
 import java.security.SecureRandom;
@@ -79,6 +82,8 @@ final class CoreParts {
      * @param groups one thread, on the time of the environment, which must not block
      * @param groupCalls for the calls of groups to other shards
      * @param queues as {@code groups}, for work queues
+     * @param declares for the calls that create and delete queues with their topics
+     *
      */
     record Threads(
             ExecutorService readers,
@@ -87,7 +92,8 @@ final class CoreParts {
             ScheduledExecutorService groups,
             ExecutorService groupCalls,
             ScheduledExecutorService queues,
-            ScheduledExecutorService passwords) {}
+            ScheduledExecutorService passwords,
+            ExecutorService declares) {}
 
     /** @param membership null: the broker is standalone */
     CoreParts(
@@ -196,6 +202,7 @@ final class CoreParts {
         return new Core(
                 shared,
                 partitions,
+                new NamespaceAdmin(shared, partitions),
                 topics,
                 new ProducerIds(shared),
                 appends,
@@ -205,6 +212,8 @@ final class CoreParts {
                 grouped,
                 new QueueCore(
                         queues,
+                        new QueueDeclares(
+                                topics, queues, new SharedChanges(shared, pools.declares()), pools.declares()),
                         new QueueDispatch(partitions, pools.queues(), pools.readers(), environment.time(), nanos),
                         new DeadLetters(queues, partitions, plain, nanos)),
                 new MemoryBudget(limits.bytesInFlight()),

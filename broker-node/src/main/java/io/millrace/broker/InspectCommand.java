@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -113,15 +114,18 @@ public final class InspectCommand implements Callable<Integer> {
                 DataDirectory.ShardPaths.of(root, ShardEntry.METADATA_SHARD).index();
         try (PartitionIndex.View view = PartitionIndexes.inspect(index)) {
             ClusterImage image = MetadataMachine.image(view);
-            image.topicsByName()
+            image.topics().all().stream()
+                    .sorted(Comparator.comparing(Topic::namespace).thenComparing(Topic::name))
                     .forEach(topic -> out.printf(
                             Locale.ROOT,
                             "topic %s: id %s, %s, %d partition(s)%n",
-                            topic.name(),
+                            topic.qualifiedName(),
                             topic.id(),
                             topic.state(),
                             topic.partitions().size()));
-            return image.topics().all().stream().collect(Collectors.toMap(Topic::id, Topic::name));
+            return image.topics().all().stream()
+                    .collect(Collectors.toMap(
+                            Topic::id, topic -> topic.qualifiedName().toString()));
         } catch (StorageException e) {
             damaged(out, "metadata index", e);
             return Map.of();

@@ -3,6 +3,8 @@ package io.millrace.broker;
 import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.group.GroupWatch.TopicLag;
 import io.millrace.broker.metadata.topic.TopicSizes;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.ops.History;
 import io.millrace.broker.ops.History.Name;
 import io.millrace.broker.ops.Metrics;
@@ -60,7 +62,7 @@ final class Sampler {
     private final Map<Name, Double> totals = new HashMap<>();
     private List<TopicLag> lags = List.of();
     private List<TopicSizes.Size> topicSizes = List.of();
-    private Map<String, Double> topicRates = Map.of();
+    private Map<QualifiedName, Double> topicRates = Map.of();
     private List<QueueSizes.Size> queueSizes = List.of();
     private long lastNanos;
     private long lastLookNanos;
@@ -125,11 +127,11 @@ final class Sampler {
         queueSizes = orElse(queues::look, queueSizes);
     }
 
-    private static Map<String, Double> rates(
+    private static Map<QualifiedName, Double> rates(
             List<TopicSizes.Size> before, List<TopicSizes.Size> after, double seconds) {
-        Map<String, Long> appended = new HashMap<>();
+        Map<QualifiedName, Long> appended = new HashMap<>();
         before.forEach(size -> appended.put(size.topic(), size.appended()));
-        Map<String, Double> rates = new HashMap<>();
+        Map<QualifiedName, Double> rates = new HashMap<>();
         after.forEach(size -> {
             long more = size.appended() - appended.getOrDefault(size.topic(), size.appended());
             rates.put(size.topic(), Math.max(0, more / seconds));
@@ -170,20 +172,34 @@ final class Sampler {
 
     private static List<Labelled> ofGroups(List<TopicLag> some, ToDoubleFunction<TopicLag> value) {
         return some.stream()
-                .map(one -> new Labelled(Map.of("group", one.group(), "topic", one.topic()), value.applyAsDouble(one)))
+                .map(one -> labelled(
+                        one.group().namespace(),
+                        Map.of("group", one.group().name(), "topic", one.topic()),
+                        value.applyAsDouble(one)))
                 .toList();
     }
 
     private static List<Labelled> ofTopics(List<TopicSizes.Size> some, ToDoubleFunction<TopicSizes.Size> value) {
         return some.stream()
-                .map(one -> new Labelled(Map.of("topic", one.topic()), value.applyAsDouble(one)))
+                .map(one -> labelled(
+                        one.topic().namespace(), Map.of("topic", one.topic().name()), value.applyAsDouble(one)))
                 .toList();
     }
 
     private static List<Labelled> ofQueues(List<QueueSizes.Size> some, ToDoubleFunction<QueueSizes.Size> value) {
         return some.stream()
-                .map(one -> new Labelled(Map.of("queue", one.queue()), value.applyAsDouble(one)))
+                .map(one -> labelled(
+                        one.queue().namespace(), Map.of("queue", one.queue().name()), value.applyAsDouble(one)))
                 .toList();
+    }
+
+    /** Series of the default namespace have no label for it. Kubernetes adds its own label {@code namespace}. */
+    private static Labelled labelled(Namespace namespace, Map<String, String> labels, double value) {
+        Map<String, String> all = new HashMap<>(labels);
+        if (!namespace.isDefault()) {
+            all.put("millrace_namespace", namespace.name());
+        }
+        return new Labelled(all, value);
     }
 
     private Map<Name, Double> figures(long now) {
@@ -229,7 +245,7 @@ final class Sampler {
     }
 
     private static Name of(String figure) {
-        return new Name(figure, "");
+        return Name.ofBroker(figure);
     }
 
     /** Returns the rate since the last sample; NaN: there is no earlier sample. */

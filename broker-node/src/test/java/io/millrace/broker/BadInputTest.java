@@ -357,7 +357,7 @@ final class BadInputTest {
     @Test
     void refusesClientsOfANewerProtocol() {
         Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("millrace-protocol", Metadata.ASCII_STRING_MARSHALLER), "2");
+        headers.put(Metadata.Key.of("millrace-protocol", Metadata.ASCII_STRING_MARSHALLER), "3");
         var stub = AdminServiceGrpc.newBlockingStub(
                 ClientInterceptors.intercept(broker.channel(), MetadataUtils.newAttachHeadersInterceptor(headers)));
         ErrorDetail error =

@@ -17,6 +17,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.ClaimRequest;
+import io.millrace.v1.CreateNamespaceRequest;
 import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DescribeTopicRequest;
@@ -24,6 +25,7 @@ import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.LoginRequest;
+import io.millrace.v1.NamespaceServiceGrpc;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.QueueServiceGrpc;
 import java.nio.file.Path;
@@ -62,6 +64,7 @@ final class RightsTest {
             "OpenProducer",
             "ListGroups",
             "ListQueues",
+            "ListNamespaces",
             "Login",
             "Logout",
             "WhoAmI",
@@ -115,6 +118,8 @@ final class RightsTest {
         all.put("PostponeMessage", "{queue: 'NAME', cancel: true}");
         all.put("ExplainQueue", "{queue: 'NAME'}");
         all.put("Work", "{hello: {queue: 'NAME', session_id: " + ID + "}}");
+        all.put("CreateNamespace", "{name: 'NAME'}");
+        all.put("DeleteNamespace", "{name: 'NAME'}");
         all.put("CreateUser", "{name: 'NAME'}");
         all.put("AlterUser", "{name: 'NAME', administrator: true}");
         all.put("DeleteUser", "{name: 'NAME'}");
@@ -141,6 +146,9 @@ final class RightsTest {
                         .setQueue("secret")
                         .setTopic("secret")
                         .build());
+        var unusedNamespace = SecuredBroker.with(admin, NamespaceServiceGrpc.newBlockingStub(secured.channel))
+                .createNamespace(
+                        CreateNamespaceRequest.newBuilder().setName("secret").build());
         eve = secured.user("eve");
     }
 
@@ -155,6 +163,7 @@ final class RightsTest {
                         DescribeTopicRequest.getDescriptor(),
                         FetchRequest.getDescriptor(),
                         ClaimRequest.getDescriptor(),
+                        CreateNamespaceRequest.getDescriptor(),
                         ProduceRequest.getDescriptor(),
                         CreateQueueRequest.getDescriptor())
                 .flatMap(message -> message.getFile().getServices().stream())
@@ -194,7 +203,7 @@ final class RightsTest {
 
     @TestFactory
     Stream<DynamicTest> showsNothing() {
-        return Stream.of("ListTopics", "DescribeCluster", "ReadHistory", "ListGroups", "ListQueues")
+        return Stream.of("ListTopics", "DescribeCluster", "ReadHistory", "ListGroups", "ListQueues", "ListNamespaces")
                 .map(name -> DynamicTest.dynamicTest(name, () -> {
                     MethodDescriptor method = methods()
                             .filter(each -> each.getName().equals(name))

@@ -26,14 +26,15 @@ final class ContextListCommand extends TerminalCommand {
             terminal.err()
                     .println("There are no contexts yet; 'millrace context set NAME --bootstrap HOST:PORT' makes one.");
         } else {
-            Table table = new Table("IN USE", "CONTEXT", "BROKERS", "FORWARD", "TLS");
+            Table table = new Table("IN USE", "CONTEXT", "BROKERS", "FORWARD", "TLS", "NAMESPACE");
             contexts.byName()
                     .forEach((name, context) -> table.row(
                             name.equals(contexts.current()) ? "*" : "",
                             name,
                             context.bootstrap(),
                             context.forward() ? "yes" : "-",
-                            context.tls() == null ? "-" : "yes"));
+                            context.tls() == null ? "-" : "yes",
+                            context.namespace().isEmpty() ? "-" : context.namespace()));
             output.print(terminal, table);
         }
         return ExitCode.OK.number();

@@ -1,5 +1,6 @@
 package io.millrace.cli;
 
+import io.millrace.cli.command.ConnectionOptions;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.TerminalCommand;
 import io.millrace.cli.command.TlsOptions;
@@ -46,6 +47,12 @@ final class ContextSetCommand extends TerminalCommand {
                     + " balancer, containers.")
     private boolean forward;
 
+    @Option(
+            names = "--namespace",
+            paramLabel = "NAME",
+            description = "The namespace of all names; see 'millrace namespace'.")
+    private String namespace = "";
+
     @Mixin
     private TlsOptions tls = new TlsOptions();
 
@@ -68,7 +75,14 @@ final class ContextSetCommand extends TerminalCommand {
                     spec.commandLine(), "--bootstrap " + bootstrap + ": " + e.getMessage(), e, null, bootstrap);
         }
         ContextFile file = ContextCommand.file(terminal);
-        Contexts next = file.read().with(name, new Context(bootstrap, forward, tls.config(Map.of(), null)));
+        Contexts next = file.read()
+                .with(
+                        name,
+                        new Context(
+                                bootstrap,
+                                forward,
+                                tls.config(Map.of(), null),
+                                ConnectionOptions.checkedNamespace(namespace)));
         file.write(use ? next.using(name) : next);
         terminal.err().println(name + " is " + bootstrap + (use || name.equals(next.current()) ? ", and in use" : ""));
         return ExitCode.OK.number();

@@ -19,6 +19,7 @@ import io.millrace.cli.command.Version;
 import io.millrace.cli.demo.DemoCommand;
 import io.millrace.cli.doctor.DoctorCommand;
 import io.millrace.cli.group.GroupCommand;
+import io.millrace.cli.namespace.NamespaceCommand;
 import io.millrace.cli.queue.QueueCommand;
 import io.millrace.cli.record.ConsumeCommand;
 import io.millrace.cli.record.ProduceCommand;
@@ -48,6 +49,7 @@ import picocli.CommandLine.Spec;
             GroupCommand.class,
             QueueCommand.class,
             WorkCommand.class,
+            NamespaceCommand.class,
             ClusterCommand.class,
             ClusterStatusCommand.class,
             VerifyCommand.class,

@@ -51,8 +51,10 @@ public final class Access {
      *
      * @param name empty: the client has no login
      * @param isSecured whether the cluster requires logins
+     * @param namespace the one that the client uses
      */
-    public record Identity(String name, List<String> roles, boolean isAdministrator, boolean isSecured) {}
+    public record Identity(
+            String name, List<String> roles, boolean isAdministrator, boolean isSecured, String namespace) {}
 
     /** How a user proves its name. A user has one method, so that no other user can take the name by another one. */
     public enum Method {
@@ -63,9 +65,20 @@ public final class Access {
         OIDC
     }
 
-    /** @param tokens the number of its tokens, logins included */
+    /**
+     * A user of the cluster.
+     *
+     * @param tokens the number of its tokens, logins included
+     * @param namespace of its clients that name none. A new user has that of the client that creates it
+     */
     public record User(
-            String name, Method method, List<String> roles, boolean isAdministrator, boolean hasPassword, int tokens) {}
+            String name,
+            Method method,
+            List<String> roles,
+            boolean isAdministrator,
+            boolean hasPassword,
+            int tokens,
+            String namespace) {}
 
     /** @param isLogin whether a login created it */
     public record Token(String id, String user, String name, boolean isLogin, Instant created, Instant expires) {}
@@ -76,7 +89,9 @@ public final class Access {
         GROUP,
         QUEUE,
         TRANSACTION,
-        CLUSTER
+        CLUSTER,
+        /** A rule for a namespace also applies to all that it contains. */
+        NAMESPACE
     }
 
     public enum Operation {
@@ -100,6 +115,7 @@ public final class Access {
      * @param address IP address of the client; empty: any
      * @param name of the resource; empty for the cluster
      * @param isPrefix whether the rule applies to all names that begin with {@code name}
+     * @param namespace of the resource; empty: that of the client
      */
     public record Rule(
             boolean isDenied,
@@ -108,7 +124,20 @@ public final class Access {
             Kind kind,
             String name,
             boolean isPrefix,
-            Operation operation) {}
+            Operation operation,
+            String namespace) {
+        /** Creates a rule in the namespace of the client. */
+        public Rule(
+                boolean isDenied,
+                String subject,
+                String address,
+                Kind kind,
+                String name,
+                boolean isPrefix,
+                Operation operation) {
+            this(isDenied, subject, address, kind, name, isPrefix, operation, "");
+        }
+    }
 
     /**
      * Whether a user may do something.
@@ -136,7 +165,11 @@ public final class Access {
     public Identity whoAmI() {
         var response = call(AccessCalls.WHO_AM_I, WhoAmIRequest.getDefaultInstance());
         return new Identity(
-                response.getUser(), response.getRolesList(), response.getAdministrator(), response.getSecured());
+                response.getUser(),
+                response.getRolesList(),
+                response.getAdministrator(),
+                response.getSecured(),
+                response.getNamespace());
     }
 
     /** @param password null: the user has tokens only */
@@ -196,6 +229,17 @@ public final class Access {
                         AlterUserRequest.newBuilder()
                                 .setName(user)
                                 .setAdministrator(isAdministrator)
+                                .build())
+                .getUser());
+    }
+
+    /** Sets the namespace of a user's clients that name none. Open streams and connections stay in theirs. */
+    public User setNamespace(String user, String namespace) {
+        return AccessWire.user(call(
+                        AccessCalls.ALTER_USER,
+                        AlterUserRequest.newBuilder()
+                                .setName(user)
+                                .setNamespace(namespace)
                                 .build())
                 .getUser());
     }
@@ -264,6 +308,7 @@ public final class Access {
                         .build());
     }
 
+    /** Returns the rules of all namespaces that the client may describe. */
     public List<Rule> rules() {
         return call(AccessCalls.LIST_RULES, ListRulesRequest.getDefaultInstance()).getRulesList().stream()
                 .map(AccessWire::rule)

@@ -22,7 +22,8 @@ final class AccessWire {
                 user.getRolesList(),
                 user.getAdministrator(),
                 user.getHasPassword(),
-                user.getTokens());
+                user.getTokens(),
+                user.getNamespace());
     }
 
     static LoginMethod method(Access.Method method) {
@@ -66,6 +67,7 @@ final class AccessWire {
                 .setKind(kind(rule.kind()))
                 .setName(rule.name())
                 .setPrefix(rule.isPrefix())
+                .setNamespace(rule.namespace())
                 .setOperation(operation(rule.operation()))
                 .build();
     }
@@ -78,7 +80,8 @@ final class AccessWire {
                 Access.Kind.valueOf(rule.getKind().name().substring(PREFIX.length())),
                 rule.getName(),
                 rule.getPrefix(),
-                Access.Operation.valueOf(rule.getOperation().name().substring(PREFIX.length())));
+                Access.Operation.valueOf(rule.getOperation().name().substring(PREFIX.length())),
+                rule.getNamespace());
     }
 
     static AccessResourceKind kind(Access.Kind kind) {

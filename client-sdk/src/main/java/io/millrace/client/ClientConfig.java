@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param token returns the newest token, which proves the client's user; an empty one: the client has no login. The key
  *     {@code token.file} names a file with it, which another program may replace while the client runs
  * @param tls {@code tls} and the keys of {@link TlsConfig}: how the connections are encrypted; null: they are not
+ * @param namespace {@code namespace}: the namespace of all names that the client uses; empty: that of its user, else
+ *     {@code default}
  */
 public record ClientConfig(
         String bootstrap,
@@ -42,9 +44,14 @@ public record ClientConfig(
         ProducerConfig producer,
         ConsumerConfig consumer,
         Supplier<String> token,
-        @Nullable TlsConfig tls) {
+        @Nullable TlsConfig tls,
+        String namespace) {
 
     public ClientConfig {
+        if (!namespace.matches("[a-zA-Z0-9._-]{0,63}")) {
+            throw new IllegalArgumentException(
+                    "namespace: a name has at most 63 of the characters a-z A-Z 0-9 . _ -, not '" + namespace + "'");
+        }
         var unused = BrokerAddress.parseList(bootstrap);
         Settings.within("request.timeout.millis", requestTimeout, Duration.ofMillis(1), Duration.ofHours(1));
         Settings.within("connect.timeout.millis", connectTimeout, Duration.ofMillis(1), Duration.ofMinutes(10));
@@ -54,7 +61,7 @@ public record ClientConfig(
                 "reconnect.backoff.max.millis", reconnectBackoffMax, Duration.ofMillis(1), Duration.ofMinutes(10));
     }
 
-    /** Creates settings without a token and TLS. */
+    /** Creates settings without a token, TLS and a namespace. */
     public ClientConfig(
             String bootstrap,
             boolean forward,
@@ -78,7 +85,8 @@ public record ClientConfig(
                 producer,
                 consumer,
                 new TokenSource.Fixed(""),
-                null);
+                null,
+                "");
     }
 
     public static Builder builder() {
@@ -109,6 +117,7 @@ public record ClientConfig(
         builder.consumer = consumer;
         builder.token = token;
         builder.tls = tls;
+        builder.namespace = namespace;
         return builder;
     }
 
@@ -137,6 +146,7 @@ public record ClientConfig(
         private ConsumerConfig consumer = ConsumerConfig.defaults();
         private Supplier<String> token = new TokenSource.Fixed("");
         private @Nullable TlsConfig tls;
+        private String namespace = "";
 
         private Builder() {}
 
@@ -222,7 +232,14 @@ public record ClientConfig(
             return this;
         }
 
+        /** Sets the namespace of all topics, groups and queues that the client names. An administrator creates it. */
+        public Builder namespace(String value) {
+            this.namespace = value;
+            return this;
+        }
+
         void read(Settings settings) {
+            settings.text("namespace", this::namespace);
             settings.text("bootstrap", this::bootstrap);
             settings.flag("forward", this::forward);
             settings.text("client.id", this::clientId);
@@ -254,7 +271,8 @@ public record ClientConfig(
                     producer,
                     consumer,
                     token,
-                    tls);
+                    tls,
+                    namespace);
         }
     }
 }

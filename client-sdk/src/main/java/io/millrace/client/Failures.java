@@ -72,7 +72,10 @@ final class Failures {
                     QUEUE_ALREADY_EXISTS,
                     INVALID_QUEUE_NAME,
                     LEASE_EXPIRED,
-                    QUEUE_NOT_EMPTY -> new InvalidRequestException(fault, cause);
+                    QUEUE_NOT_EMPTY,
+                    UNKNOWN_NAMESPACE,
+                    NAMESPACE_ALREADY_EXISTS,
+                    NAMESPACE_NOT_EMPTY -> new InvalidRequestException(fault, cause);
         };
     }
 }

@@ -42,6 +42,7 @@ public final class MillraceClient implements AutoCloseable {
     private final Groups groups;
     private final Queues queues;
     private final Access access;
+    private final Namespaces namespaces;
     private final Members members;
     private final AtomicWrites atomicWrites;
     private final ReentrantLock lock = new ReentrantLock();
@@ -62,7 +63,8 @@ public final class MillraceClient implements AutoCloseable {
                         config.connectTimeout(),
                         config.forward(),
                         config.token(),
-                        TlsConfig.files(config.tls()))));
+                        TlsConfig.files(config.tls()),
+                        config.namespace())));
     }
 
     private MillraceClient(ClientConfig config, Time time, List<Interceptor> interceptors, Connections connections) {
@@ -90,6 +92,7 @@ public final class MillraceClient implements AutoCloseable {
         this.groups = new Groups(cluster, config.requestTimeout().toNanos());
         this.queues = new Queues(cluster, config.requestTimeout().toNanos());
         this.access = new Access(cluster, config.requestTimeout().toNanos());
+        this.namespaces = new Namespaces(cluster, config.requestTimeout().toNanos());
         this.members = new Members(cluster, positions, config.clientId(), time, random);
         this.atomicWrites = new AtomicWrites(
                 cluster,
@@ -231,6 +234,11 @@ public final class MillraceClient implements AutoCloseable {
     /** Returns logins, and the administration of users, tokens and rules. */
     public Access access() {
         return access;
+    }
+
+    /** Returns the administration of namespaces. */
+    public Namespaces namespaces() {
+        return namespaces;
     }
 
     /** Returns the administration of work queues. */

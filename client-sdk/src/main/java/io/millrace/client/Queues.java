@@ -74,6 +74,22 @@ public final class Queues {
     }
 
     /**
+     * Creates a queue together with its topic, which has one partition. This takes one step, so programs can create
+     * thousands of queues a second. Producers publish to the topic.
+     */
+    public QueueSummary createWithTopic(String queue, String topic, QueueSettings settings) {
+        return summary(call(
+                        Unary.CREATE_QUEUE,
+                        CreateQueueRequest.newBuilder()
+                                .setQueue(queue)
+                                .setTopic(topic)
+                                .setCreateTopic(true)
+                                .setSettings(settings(settings))
+                                .build())
+                .getQueue());
+    }
+
+    /**
      * Creates the queue if no queue has this name. An existing queue is not changed. For programs that create the
      * queues that they need at startup.
      */
@@ -189,6 +205,21 @@ public final class Queues {
         var unused = call(
                 Unary.DELETE_QUEUE,
                 DeleteQueueRequest.newBuilder().setQueue(queue).setForce(force).build());
+    }
+
+    /**
+     * Deletes a queue together with its topic and all its messages. The topic must have no other queues.
+     *
+     * @param force as for {@link #delete}
+     */
+    public void deleteWithTopic(String queue, boolean force) {
+        var unused = call(
+                Unary.DELETE_QUEUE,
+                DeleteQueueRequest.newBuilder()
+                        .setQueue(queue)
+                        .setForce(force)
+                        .setDeleteTopic(true)
+                        .build());
     }
 
     /**

@@ -63,6 +63,24 @@ class CliIT {
         broker.close();
     }
 
+    // ---- namespaces
+
+    @Test
+    void createsUsesAndDeletesANamespace() {
+        refused(cli.run("topic", "list", "--namespace", "acme"), NOT_FOUND, "UNKNOWN_NAMESPACE", "namespace create");
+        assertThat(cli.run("topic", "list", "--namespace", "a b").exitCode()).isEqualTo(USAGE);
+        assertThat(ok(cli.run("namespace", "create", "acme")).out()).isEqualTo("created namespace acme\n");
+        assertThat(ok(cli.run("queue", "create", "letters", "--create-topic", "--namespace", "acme"))
+                        .out())
+                .isEqualTo("created queue letters on topic letters\n");
+        assertThat(ok(cli.run("namespace", "list", "--namespace", "acme")).out())
+                .containsPattern("(?m)^\\* +acme +1 +1$");
+        refused(cli.run("namespace", "delete", "acme"), REFUSED, "NAMESPACE_NOT_EMPTY", "1 topic");
+        ok(cli.run("queue", "delete", "letters", "--delete-topic", "--namespace", "acme"));
+        ok(cli.run("namespace", "delete", "acme"));
+        ok(cli.run("topic", "describe", "letters"));
+    }
+
     // ---- topics
 
     @Test

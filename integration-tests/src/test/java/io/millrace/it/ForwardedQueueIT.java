@@ -50,12 +50,7 @@ final class ForwardedQueueIT {
         cluster = ForkedCluster.start(directory, 3);
         cluster.awaitHealthy();
         cluster.createTopic(NewTopic.of("jobs", PARTITIONS).replicatedBy(3));
-        await("the other brokers lead partitions")
-                .atMost(RECOVERY)
-                .until(() -> IntStream.range(0, PARTITIONS)
-                        .mapToObj(partition -> cluster.leader("jobs", partition))
-                        .toList()
-                        .containsAll(List.of(2, 3)));
+        cluster.awaitLeadersInPlace();
         client = Millrace.connect(ClientConfig.builder()
                 .bootstrap(cluster.bootstrap(1))
                 .forward(true)

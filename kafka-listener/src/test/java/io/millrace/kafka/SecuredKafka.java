@@ -6,6 +6,7 @@ import io.millrace.client.Access.Rule;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.Namespaces;
 import io.millrace.client.TlsConfig;
 import io.millrace.tls.Authority;
 import io.millrace.tls.Identity;
@@ -34,6 +35,8 @@ final class SecuredKafka implements AutoCloseable {
     /** Manages users and rules, as the administrator of the broker's machine. */
     final Access access;
 
+    final Namespaces namespaces;
+
     private final Path authorities;
     private final Authority authority;
     private final MillraceClient client;
@@ -58,6 +61,7 @@ final class SecuredKafka implements AutoCloseable {
                 .token(token.getProperty("token"))
                 .build());
         access = client.access();
+        namespaces = client.namespaces();
     }
 
     /** Creates a user with {@link #PASSWORD}. */

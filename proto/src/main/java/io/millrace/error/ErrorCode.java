@@ -43,6 +43,9 @@ public enum ErrorCode {
                     + " shard."),
     NOT_AUTHORIZED(23, Retry.NEVER, "No rule allows the user to do this; the error names the missing right."),
     UNAUTHENTICATED(24, Retry.NEVER, "The call has no valid login."),
+    UNKNOWN_NAMESPACE(26, Retry.NEVER, "No namespace has this name, or the user has no rights in it."),
+    NAMESPACE_ALREADY_EXISTS(27, Retry.NEVER, "A namespace with this name exists."),
+    NAMESPACE_NOT_EMPTY(28, Retry.NEVER, "The namespace has topics, groups or users. Delete them first."),
 
     FENCED(30, Retry.NEVER, "Another owner has claimed the partition; the error names it."),
     POSITION_NOT_READY(31, Retry.SAME, "The group has no position on this partition yet."),

@@ -14,6 +14,7 @@ import io.millrace.internal.v1.OnBehalf;
 import io.millrace.internal.v1.QueueCommand;
 import io.millrace.internal.v1.StatusRequest;
 import io.millrace.v1.ClaimRequest;
+import io.millrace.v1.CreateNamespaceRequest;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.LoginRequest;
@@ -53,6 +54,7 @@ class DescriptorTest {
                         StatusRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),
+                        CreateNamespaceRequest.getDescriptor(),
                         QueueCommand.getDescriptor(),
                         OnBehalf.getDescriptor())
                 .map(message -> message.getFile().toProto())

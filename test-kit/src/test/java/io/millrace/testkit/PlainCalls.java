@@ -67,7 +67,7 @@ final class PlainCalls implements AutoCloseable {
     /** As a client of the next version does. */
     void speakNewer() {
         Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("millrace-protocol", Metadata.ASCII_STRING_MARSHALLER), "2");
+        headers.put(Metadata.Key.of("millrace-protocol", Metadata.ASCII_STRING_MARSHALLER), "3");
         try {
             var unused = AdminServiceGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))

@@ -27,6 +27,7 @@ import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.Queues;
 import io.millrace.client.RetryAfterException;
+import io.millrace.testing.FullStage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -442,6 +443,28 @@ class QueueTest {
                         .hasEntrySatisfying(
                                 "millrace-dead-origin",
                                 origin -> assertThat(origin).startsWith(topic + "/")));
+    }
+
+    /** The copy at each death and the periodic copy overlap here. */
+    @Test
+    @FullStage
+    void aDeadMessageIsCopiedOnceWhileNoLeaderChanges(Sandbox millrace, MillraceClient client) {
+        int messages = 600;
+        String topic = millrace.topic("jobs", 1);
+        String letters = millrace.topic("dead", 1);
+        String queue = millrace.name("work");
+        client.queues().create(queue, topic, true, FAST.withDeadLetterTopic(letters));
+        publish(client, topic, 0, messages, 1);
+        try (QueueWorker worker = client.work(queue).handle(message -> {
+            throw new PoisonException("never");
+        })) {
+            await().atMost(Duration.ofSeconds(90))
+                    .until(() -> client.queues().describe(queue).partitions().stream()
+                            .allMatch(one -> one.pending() == 0 && one.dead() == 0));
+            assertThat(worker).isNotNull();
+        }
+        assertThat(client.admin().describeTopic(letters).partitions().get(0).logEnd())
+                .isEqualTo(messages);
     }
 
     @Test

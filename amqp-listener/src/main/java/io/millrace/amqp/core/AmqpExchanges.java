@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.exchange.BindingEntry.Kind;
 import io.millrace.broker.metadata.exchange.BindingEntry.Target;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.FaultException;
 import java.util.HashMap;
 import java.util.List;
@@ -26,13 +27,14 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The exchanges of the cluster as AMQP clients see them. Thread safe. Calls that change exchanges return futures, which
+ * The exchanges of one namespace as AMQP clients see them. Thread safe. Calls that change exchanges return futures, which
  * fail with an {@link AmqpException}. They complete when each broker routes by the change.
  */
 public final class AmqpExchanges {
     private static final String ALTERNATE = "alternate-exchange";
     private static final String RESERVED = "amq.";
 
+    private final Namespace namespace;
     private final Core core;
     private final AmqpQueues queues;
     private final Executor calls;
@@ -44,10 +46,19 @@ public final class AmqpExchanges {
     private record One(ExchangeEntry source, Exchange exchange) {}
 
     /** @param calls runs calls that block */
-    public AmqpExchanges(Core core, AmqpQueues queues, Executor calls) {
+    AmqpExchanges(Namespace namespace, Core core, AmqpQueues queues, Executor calls) {
+        this.namespace = namespace;
         this.core = core;
         this.queues = queues;
         this.calls = calls;
+    }
+
+    private ExchangeSet stored() {
+        return core.partitions().image().exchanges(namespace);
+    }
+
+    private String named(String exchange) {
+        return Vhosts.exchange(namespace.qualify(exchange));
     }
 
     // ---- routing
@@ -59,7 +70,7 @@ public final class AmqpExchanges {
 
     @SuppressWarnings("ReferenceEquality") // equals would compare all bindings, for each message
     private RouteTable table() {
-        ExchangeSet now = core.partitions().image().exchanges();
+        ExchangeSet now = stored();
         Prepared before = prepared;
         if (before.source() == now && !before.exchanges().isEmpty()) {
             return before.table();
@@ -115,18 +126,18 @@ public final class AmqpExchanges {
             throw missing(name);
         }
         if (exchange.isInternal()) {
-            throw new AmqpException(
-                    ReplyCode.ACCESS_REFUSED, "cannot publish to internal exchange '" + name + "' in vhost '/'");
+            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "cannot publish to internal " + named(name));
         }
     }
 
     /** Returns the queues that a message belongs to, each one once. */
     public List<AmqpQueue> route(String exchange, RoutedMessage message) {
         if (exchange.isEmpty() && message.keys().size() == 1) {
-            AmqpQueue queue = queues.find(message.keys().get(0));
+            AmqpQueue queue = queues.find(namespace.qualify(message.keys().get(0)));
             return queue == null ? List.of() : List.of(queue);
         }
         return table().route(exchange, message).stream()
+                .map(namespace::qualify)
                 .map(queues::find)
                 .filter(Objects::nonNull)
                 .toList();
@@ -137,7 +148,7 @@ public final class AmqpExchanges {
     /** Declares an exchange, or checks that it exists as the client wants it. */
     public CompletableFuture<?> declare(ClientMethod.ExchangeDeclare wanted) {
         String name = wanted.exchange();
-        ExchangeEntry known = core.partitions().image().exchanges().get(name);
+        ExchangeEntry known = stored().get(name);
         if (wanted.passive()) {
             if (!exists(name)) {
                 throw missing(name);
@@ -165,14 +176,13 @@ public final class AmqpExchanges {
         }
         if (!(wanted.arguments().getOrDefault(ALTERNATE, "") instanceof String)) {
             throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "invalid type for arg '" + ALTERNATE + "' in exchange '" + name + "' in vhost '/'");
+                    ReplyCode.PRECONDITION_FAILED, "invalid type for arg '" + ALTERNATE + "' in " + named(name));
         }
         return change(name, () -> {
             try {
-                core.metadata().put(entry);
+                core.metadata().put(namespace, entry);
             } catch (FaultException e) {
-                ExchangeEntry faster = core.partitions().image().exchanges().get(name);
+                ExchangeEntry faster = stored().get(name);
                 if (faster == null) {
                     throw e;
                 }
@@ -181,8 +191,8 @@ public final class AmqpExchanges {
         });
     }
 
-    private static void checkEquivalent(ExchangeEntry known, ExchangeEntry wanted) {
-        Inequivalence check = new Inequivalence("exchange '" + known.name() + "' in vhost '/'");
+    private void checkEquivalent(ExchangeEntry known, ExchangeEntry wanted) {
+        Inequivalence check = new Inequivalence(named(known.name()));
         check.compare("type", wanted.type(), known.type());
         check.compare("durable", Boolean.toString(wanted.durable()), Boolean.toString(known.durable()));
         check.compare("auto_delete", Boolean.toString(wanted.autoDelete()), Boolean.toString(known.autoDelete()));
@@ -199,16 +209,15 @@ public final class AmqpExchanges {
         String name = method.exchange();
         checkNotDefault(name);
         if (name.startsWith(RESERVED)) {
-            throw new AmqpException(
-                    ReplyCode.ACCESS_REFUSED, "deletion of system exchange '" + name + "' in vhost '/' not allowed");
+            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "deletion of system " + named(name) + " not allowed");
         }
         return change(name, () -> {
-            ExchangeEntry known = core.partitions().image().exchanges().get(name);
+            ExchangeEntry known = stored().get(name);
             if (known != null && method.ifUnused() && !known.bindings().isEmpty()) {
-                throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "exchange '" + name + "' in vhost '/' in use");
+                throw new AmqpException(ReplyCode.PRECONDITION_FAILED, named(name) + " in use");
             }
             if (known != null) {
-                core.metadata().removeExchange(name, method.ifUnused());
+                core.metadata().removeExchange(namespace, name, method.ifUnused());
             }
         });
     }
@@ -226,7 +235,7 @@ public final class AmqpExchanges {
         if (!method.isAdded()) {
             return;
         }
-        ExchangeEntry source = core.partitions().image().exchanges().get(method.source());
+        ExchangeEntry source = stored().get(method.source());
         if (source == null) {
             throw missing(method.source());
         }
@@ -244,16 +253,16 @@ public final class AmqpExchanges {
         Target target = method.isQueue() ? Target.queue(method.destination()) : Target.exchange(method.destination());
         BindingEntry binding =
                 new BindingEntry(target, method.routingKey(), ByteString.copyFrom(Fields.sorted(method.arguments())));
-        ExchangeEntry source = core.partitions().image().exchanges().get(method.source());
+        ExchangeEntry source = stored().get(method.source());
         boolean isKnown = source != null && source.bindings().contains(binding);
         if (isKnown == method.isAdded()) {
             return CompletableFuture.completedFuture(true);
         }
         return change(method.destination(), () -> {
             if (method.isAdded()) {
-                core.metadata().bind(method.source(), binding);
+                core.metadata().bind(namespace, method.source(), binding);
             } else {
-                core.metadata().unbind(method.source(), binding);
+                core.metadata().unbind(namespace, method.source(), binding);
             }
         });
     }
@@ -264,8 +273,8 @@ public final class AmqpExchanges {
         }
     }
 
-    private static AmqpException missing(String exchange) {
-        return new AmqpException(ReplyCode.NOT_FOUND, "no exchange '" + exchange + "' in vhost '/'");
+    private AmqpException missing(String exchange) {
+        return new AmqpException(ReplyCode.NOT_FOUND, "no " + named(exchange));
     }
 
     private CompletableFuture<?> change(String name, Runnable change) {
@@ -274,7 +283,7 @@ public final class AmqpExchanges {
                     try {
                         change.run();
                     } catch (FaultException e) {
-                        throw Replies.of(e, name);
+                        throw Replies.of(e, namespace.qualify(name));
                     }
                 },
                 calls);

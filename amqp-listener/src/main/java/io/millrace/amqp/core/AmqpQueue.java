@@ -2,6 +2,7 @@ package io.millrace.amqp.core;
 
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.QualifiedName;
 import java.util.Collection;
 import java.util.List;
 
@@ -26,6 +27,10 @@ public final class AmqpQueue {
 
     public String name() {
         return entry.name();
+    }
+
+    public QualifiedName qualifiedName() {
+        return topic.namespace().qualify(entry.name());
     }
 
     Topic topic() {

@@ -7,8 +7,9 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.error.ErrorCode;
@@ -42,7 +43,7 @@ public final class AmqpQueues {
     private final QueueWays ways;
     private final Executor calls;
     private final Consumers consumers = new Consumers();
-    private final Map<String, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
+    private final Map<QualifiedName, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
     private final QueueTopics topics;
     private final ExclusiveQueues exclusive;
     private final AutoDeletes autoDeletes;
@@ -65,16 +66,16 @@ public final class AmqpQueues {
 
     /** What a client wants to declare. */
     public record Wanted(
-            String queue,
+            QualifiedName queue,
             boolean durable,
             boolean exclusive,
             boolean autoDelete,
             Map<String, @Nullable Object> arguments) {}
 
     /** Returns a queue; null: there is none. */
-    public @Nullable AmqpQueue find(String name) {
+    public @Nullable AmqpQueue find(QualifiedName name) {
         Topic topic = core.partitions().image().queueTopic(name);
-        QueueEntry entry = topic == null ? null : topic.queues().get(name);
+        QueueEntry entry = topic == null ? null : topic.queues().get(name.name());
         return topic == null || entry == null || entry.state() != QueueEntry.State.LIVE
                 ? null
                 : new AmqpQueue(topic, entry);
@@ -85,7 +86,7 @@ public final class AmqpQueues {
      *
      * @throws AmqpException if there is none, or if it is exclusive to another connection
      */
-    public AmqpQueue get(String name, UUID connection) {
+    public AmqpQueue get(QualifiedName name, UUID connection) {
         AmqpQueue queue = find(name);
         if (queue == null) {
             throw Replies.noQueue(name);
@@ -103,9 +104,9 @@ public final class AmqpQueues {
         return inTurn(wanted.queue(), () -> declare(wanted.queue(), declaration, connection));
     }
 
-    private CompletableFuture<Figures> declare(String name, Declaration declaration, UUID connection) {
+    private CompletableFuture<Figures> declare(QualifiedName name, Declaration declaration, UUID connection) {
         Supplier<CompletableFuture<Figures>> fresh =
-                () -> create(name, declaration, connection).thenApply(done -> new Figures(name, 0, 0));
+                () -> create(name, declaration, connection).thenApply(done -> new Figures(name.name(), 0, 0));
         AmqpQueue known = find(name);
         if (known == null) {
             return fresh.get();
@@ -119,7 +120,7 @@ public final class AmqpQueues {
                 .thenCompose(isGone -> isGone ? fresh.get() : again);
     }
 
-    private Figures again(String name, Declaration declaration, UUID connection) {
+    private Figures again(QualifiedName name, Declaration declaration, UUID connection) {
         AmqpQueue known = get(name, connection);
         known.declared().check(name, declaration);
         if (declaration.expiresMillis() > 0) {
@@ -132,12 +133,12 @@ public final class AmqpQueues {
         return figures;
     }
 
-    private CompletableFuture<Boolean> create(String name, Declaration declaration, UUID connection) {
-        if (name.startsWith("amq.") && !name.startsWith("amq.gen-")) {
+    private CompletableFuture<Boolean> create(QualifiedName name, Declaration declaration, UUID connection) {
+        if (name.name().startsWith("amq.") && !name.name().startsWith("amq.gen-")) {
             throw new AmqpException(
-                    ReplyCode.ACCESS_REFUSED, "queue name '" + name + "' contains reserved prefix 'amq.*'");
+                    ReplyCode.ACCESS_REFUSED, "queue name '" + name.name() + "' contains reserved prefix 'amq.*'");
         }
-        Fault invalid = TopicName.queueFault(name);
+        Fault invalid = TopicName.queueFault(name.name());
         if (invalid != null) {
             throw Replies.of(invalid, name);
         }
@@ -149,7 +150,7 @@ public final class AmqpQueues {
             if (failure == null) {
                 return true;
             }
-            Fault fault = Waiting.faultOf(failure, name);
+            Fault fault = Waiting.faultOf(failure, name.name());
             if (fault.code() != ErrorCode.QUEUE_ALREADY_EXISTS) {
                 throw new FaultException(fault, failure);
             }
@@ -160,7 +161,7 @@ public final class AmqpQueues {
     }
 
     /** Returns the figures of a queue, after the changes of it that have begun. */
-    public CompletableFuture<Figures> figures(String name, UUID connection) {
+    public CompletableFuture<Figures> figures(QualifiedName name, UUID connection) {
         return after(turns.get(name)).thenCompose(any -> run(() -> figures(get(name, connection))));
     }
 
@@ -174,12 +175,12 @@ public final class AmqpQueues {
     }
 
     /** Drops the messages that wait, and returns their number. */
-    public CompletableFuture<Long> purge(String name, UUID connection) {
+    public CompletableFuture<Long> purge(QualifiedName name, UUID connection) {
         return run(() -> ways.purge(get(name, connection)));
     }
 
     /** Deletes a queue, and returns how many messages waited in it. It is no error if there is none. */
-    public CompletableFuture<Long> delete(String name, UUID connection, boolean ifUnused, boolean ifEmpty) {
+    public CompletableFuture<Long> delete(QualifiedName name, UUID connection, boolean ifUnused, boolean ifEmpty) {
         return inTurn(name, () -> {
             if (find(name) == null) {
                 return CompletableFuture.completedFuture(0L);
@@ -194,11 +195,11 @@ public final class AmqpQueues {
     private long deletable(AmqpQueue queue, boolean ifUnused, boolean ifEmpty) {
         Figures figures = figures(queue);
         if (ifUnused && figures.consumers() > 0) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "queue '" + queue.name() + "' in vhost '/' in use");
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, Vhosts.queue(queue.qualifiedName()) + " in use");
         }
         if (ifEmpty && figures.messages() > 0) {
             throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED, "queue '" + queue.name() + "' in vhost '/' is not empty");
+                    ReplyCode.PRECONDITION_FAILED, Vhosts.queue(queue.qualifiedName()) + " is not empty");
         }
         return figures.messages();
     }
@@ -225,7 +226,7 @@ public final class AmqpQueues {
 
     /** Whether a change of a queue is in progress. Periodic checks skip it, so that their changes do not pile up. */
     boolean isChanging(AmqpQueue queue) {
-        return turns.containsKey(queue.name());
+        return turns.containsKey(queue.qualifiedName());
     }
 
     /**
@@ -258,15 +259,15 @@ public final class AmqpQueues {
     }
 
     private void later(AmqpQueue queue, String what, Function<AmqpQueue, CompletableFuture<Boolean>> change) {
-        var unused = inTurn(queue.name(), () -> {
-                    AmqpQueue now = find(queue.name());
+        var unused = inTurn(queue.qualifiedName(), () -> {
+                    AmqpQueue now = find(queue.qualifiedName());
                     return now != null && now.entry().id().equals(queue.entry().id())
                             ? change.apply(now)
                             : CompletableFuture.completedFuture(false);
                 })
                 .exceptionally(failure -> {
                     if (ways.exists(queue)) {
-                        LOG.warn("Queue {} was not {}: {}", queue.name(), what, failure.getMessage());
+                        LOG.warn("Queue {} was not {}: {}", queue.qualifiedName(), what, failure.getMessage());
                     }
                     return false;
                 });
@@ -300,7 +301,7 @@ public final class AmqpQueues {
         try {
             return new QueueWorker(queue, ways.workers(queue, isPolling), loop, client, onLeft);
         } catch (FaultException e) {
-            throw Replies.of(e, queue.name());
+            throw Replies.of(e, queue.qualifiedName());
         }
     }
 
@@ -324,7 +325,7 @@ public final class AmqpQueues {
     }
 
     /** @param work does not block */
-    private <T> CompletableFuture<T> inTurn(String name, Supplier<CompletableFuture<T>> work) {
+    private <T> CompletableFuture<T> inTurn(QualifiedName name, Supplier<CompletableFuture<T>> work) {
         CompletableFuture<T> mine = new CompletableFuture<>();
         var unused = after(turns.put(name, mine)).thenCompose(any -> work.get()).whenComplete((result, failure) -> {
             turns.remove(name, mine);

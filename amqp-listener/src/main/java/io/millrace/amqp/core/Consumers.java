@@ -18,7 +18,7 @@ final class Consumers {
         counts.compute(queue.entry().id(), (id, count) -> {
             if (count != null && (exclusive || count.exclusive())) {
                 throw new AmqpException(
-                        ReplyCode.ACCESS_REFUSED, "queue '" + queue.name() + "' in vhost '/' in exclusive use");
+                        ReplyCode.ACCESS_REFUSED, Vhosts.queue(queue.qualifiedName()) + " in exclusive use");
             }
             return new Count(queue, count == null ? 1 : count.consumers() + 1, exclusive);
         });

@@ -8,6 +8,7 @@ import io.millrace.amqp.state.RoutingKeys;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.Properties;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.admin.DeadMessages;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueAdmin.Browsed;
@@ -50,20 +51,20 @@ final class DeadLetterMoves {
 
     private final QueueAdmin admin;
     private final AmqpQueues queues;
-    private final AmqpExchanges exchanges;
+    private final ExchangesByVhost exchanges;
     private final QueueWays ways;
     private final Publisher publisher;
     private final Executor calls;
     private final LongSupplier nanos;
 
     /** The queues whose dead messages are being copied, and whether others died since that began. */
-    private final Map<String, Boolean> moving = new ConcurrentHashMap<>();
+    private final Map<QualifiedName, Boolean> moving = new ConcurrentHashMap<>();
 
     /** @param calls runs calls that block */
     DeadLetterMoves(
             QueueAdmin admin,
             AmqpQueues queues,
-            AmqpExchanges exchanges,
+            ExchangesByVhost exchanges,
             QueueWays ways,
             Publisher publisher,
             Executor calls,
@@ -78,13 +79,13 @@ final class DeadLetterMoves {
     }
 
     /** Copies the dead messages of a queue, later. */
-    void begin(String queue) {
+    void begin(QualifiedName queue) {
         if (moving.put(queue, true) == null) {
             calls.execute(() -> move(queue, FIRST_AT_ONCE));
         }
     }
 
-    private void move(String name, int atOnce) {
+    private void move(QualifiedName name, int atOnce) {
         moving.put(name, false);
         AmqpQueue queue = queues.find(name);
         // A new leader begins with all dead messages that it finds.
@@ -94,7 +95,7 @@ final class DeadLetterMoves {
         }
         List<Browsed> dead;
         try {
-            dead = admin.browse(Caller.BROKER, name, 0, true, 0, atOnce, true);
+            dead = admin.browse(Caller.BROKER.in(name.namespace()), name.name(), 0, true, 0, atOnce, true);
         } catch (FaultException e) {
             later(name, e);
             return;
@@ -115,7 +116,7 @@ final class DeadLetterMoves {
             byte[] value = record.value();
             bytes += value == null ? 0 : value.length;
             copied.add(one.state().offset());
-            copies.add(copy(queue, one.state(), Message.of(record, name)));
+            copies.add(copy(queue, one.state(), Message.of(record, name.name())));
         }
         int next = bytes > BYTES_AT_ONCE ? Math.max(1, atOnce / 2) : Math.min(MOST_AT_ONCE, 2 * atOnce);
         var unused = CompletableFuture.allOf(copies.toArray(CompletableFuture[]::new))
@@ -129,12 +130,18 @@ final class DeadLetterMoves {
                 });
     }
 
-    private void forget(String queue, List<Long> offsets) {
+    private void forget(QualifiedName queue, List<Long> offsets) {
         DeadMessages.Selection selection = new DeadMessages.Selection(0, offsets.get(0), offsets, "", offsets.size());
-        new DeadMessages(admin).forget(Caller.BROKER, queue, selection, false, nanos.getAsLong() + TIMEOUT_NANOS);
+        new DeadMessages(admin)
+                .forget(
+                        Caller.BROKER.in(queue.namespace()),
+                        queue.name(),
+                        selection,
+                        false,
+                        nanos.getAsLong() + TIMEOUT_NANOS);
     }
 
-    private void later(String queue, Throwable failure) {
+    private void later(QualifiedName queue, Throwable failure) {
         LOG.debug("The dead messages of queue {} stay for now", queue, failure);
         CompletableFuture.delayedExecutor(PAUSE_SECONDS, TimeUnit.SECONDS, calls)
                 .execute(() -> move(queue, FIRST_AT_ONCE));
@@ -170,9 +177,10 @@ final class DeadLetterMoves {
             return CompletableFuture.completedFuture(true);
         }
         Map<String, @Nullable Object> headers = read.headers();
-        List<AmqpQueue> targets = exchanges.route(exchange, new RoutedMessage(keys, headers)).stream()
-                .filter(target -> reason == Reason.REJECTED || !Deaths.isCycle(headers, target.name()))
-                .toList();
+        List<AmqpQueue> targets =
+                exchanges.of(queue.topic().namespace()).route(exchange, new RoutedMessage(keys, headers)).stream()
+                        .filter(target -> reason == Reason.REJECTED || !Deaths.isCycle(headers, target.name()))
+                        .toList();
         if (targets.isEmpty()) {
             return CompletableFuture.completedFuture(true);
         }

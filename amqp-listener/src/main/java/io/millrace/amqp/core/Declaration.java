@@ -4,6 +4,7 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.record.ReservedHeaders;
 import java.time.Duration;
@@ -283,8 +284,8 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
      *
      * @throws AmqpException with the text that RabbitMQ sends, which some programs parse
      */
-    void check(String queue, Declaration later) {
-        Inequivalence check = new Inequivalence("queue '" + queue + "' in vhost '/'");
+    void check(QualifiedName queue, Declaration later) {
+        Inequivalence check = new Inequivalence(Vhosts.queue(queue));
         check.compare("durable", Boolean.toString(later.durable), Boolean.toString(durable));
         check.compare("auto_delete", Boolean.toString(later.autoDelete), Boolean.toString(autoDelete));
         if (later.exclusive != exclusive) {
@@ -295,11 +296,11 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
         all.keySet().forEach(name -> check.compareArgument(name, later.arguments.get(name), arguments.get(name)));
     }
 
-    static AmqpException locked(String queue) {
+    static AmqpException locked(QualifiedName queue) {
         return new AmqpException(
                 ReplyCode.RESOURCE_LOCKED,
-                "cannot obtain exclusive access to locked queue '" + queue
-                        + "' in vhost '/'. It could be originally declared on another connection or the exclusive"
+                "cannot obtain exclusive access to locked " + Vhosts.queue(queue)
+                        + ". It could be originally declared on another connection or the exclusive"
                         + " property value does not match that of the original declaration.");
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.amqp.core;
 
 import io.millrace.broker.core.Core;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueListener;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -18,7 +19,7 @@ public final class QueueCare implements QueueListener {
     public QueueCare(
             Core core,
             AmqpQueues queues,
-            AmqpExchanges exchanges,
+            ExchangesByVhost exchanges,
             QueueWays ways,
             Publisher publisher,
             Executor calls,
@@ -29,7 +30,7 @@ public final class QueueCare implements QueueListener {
     }
 
     @Override
-    public void died(UUID topic, String queue) {
+    public void died(QualifiedName queue) {
         deadLetters.begin(queue);
     }
 

@@ -6,10 +6,10 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueDeclares;
-import io.millrace.error.FaultException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -42,10 +42,7 @@ final class QueueTopics {
         this.self = Integer.toString(config.cluster().brokerId());
         this.calls = calls;
         this.nanos = nanos;
-        this.declares = new QueueDeclares(
-                core.topics(),
-                new SharedChanges(core.metadata(), calls),
-                core.queues().admin().random());
+        this.declares = core.queues().declares();
     }
 
     /**
@@ -53,7 +50,8 @@ final class QueueTopics {
      *
      * @param declared is stored with the topic
      */
-    CompletableFuture<Boolean> create(String name, Declaration declaration, Map<String, String> declared) {
+    CompletableFuture<Boolean> create(QualifiedName queue, Declaration declaration, Map<String, String> declared) {
+        String name = queue.name();
         QueueEntry.Settings settings = declaration.settings();
         // Another topic may have the queue's name, or a deleted queue's topic may still have it: add a random part.
         String readable =
@@ -62,22 +60,8 @@ final class QueueTopics {
         Map<String, String> stored = new HashMap<>(declared);
         stored.put(CREATOR, self);
         Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", stored);
-        return declares.isPossible()
-                ? declares.declare(Caller.anonymous(""), wanted, name, settings).thenApply(done -> true)
-                : run(() -> createInSteps(wanted, name, settings));
-    }
-
-    /** Creates a queue in a cluster whose upgrade is not finalised. */
-    private boolean createInSteps(Topics.Request topic, String name, QueueEntry.Settings settings) {
-        long deadline = deadline();
-        core.topics().create(Caller.anonymous(""), topic, false, deadline);
-        try {
-            core.queues().admin().create(Caller.anonymous(""), name, topic.name(), true, settings, deadline);
-            return true;
-        } catch (FaultException e) {
-            core.topics().delete(Caller.anonymous(""), topic.name(), deadline);
-            throw e;
-        }
+        return declares.declare(QueueWays.caller(queue.namespace()), wanted, name, settings, deadline())
+                .thenApply(done -> true);
     }
 
     /** Finished messages stay readable within a time and a size; unfinished ones stay. */
@@ -93,21 +77,18 @@ final class QueueTopics {
     /** Deletes a queue with its messages. */
     CompletableFuture<Boolean> delete(AmqpQueue queue) {
         Topic topic = core.partitions().image().topic(queue.topic().id());
+        Caller caller = QueueWays.caller(queue.topic().namespace());
         // A topic that was not made for this queue stays, and so does one that has got other queues.
-        boolean isOwn = topic != null && Declaration.isStored(topic.foreignConfig());
-        return topic != null && isOwn && declares.isAlone(topic)
-                ? declares.drop(Caller.anonymous(""), topic, queue.entry()).thenApply(done -> true)
-                : run(() -> deleteInSteps(queue, isOwn));
-    }
-
-    private boolean deleteInSteps(AmqpQueue queue, boolean isOwn) {
-        long deadline = deadline();
-        core.queues().admin().delete(Caller.anonymous(""), queue.name(), true, deadline);
-        Topic topic = core.partitions().image().topic(queue.topic().id());
-        if (isOwn && topic != null && topic.queues().isEmpty()) {
-            core.topics().delete(Caller.anonymous(""), topic.name(), deadline);
+        if (topic != null
+                && Declaration.isStored(topic.foreignConfig())
+                && topic.queues().size() == 1) {
+            return declares.drop(caller, new QueueAdmin.Named(topic, queue.entry()), true, deadline())
+                    .thenApply(done -> true);
         }
-        return true;
+        return run(() -> {
+            core.queues().admin().delete(caller, queue.name(), true, deadline());
+            return true;
+        });
     }
 
     /** Deletes the topics whose creation this broker began before its start, and did not finish. */
@@ -118,7 +99,7 @@ final class QueueTopics {
                         && self.equals(topic.foreignConfig().get(CREATOR)))
                 .forEach(topic -> {
                     var unused = run(() -> {
-                        core.topics().delete(Caller.anonymous(""), topic.name(), deadline());
+                        core.topics().delete(QueueWays.caller(topic.namespace()), topic.name(), deadline());
                         return true;
                     });
                 });

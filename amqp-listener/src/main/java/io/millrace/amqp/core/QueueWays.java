@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueHistory;
@@ -45,6 +46,11 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
         return others == null ? RemoteQueues.HERE : others.leader(topic);
     }
 
+    /** Returns the caller for the core. The listener has checked the client's rights. */
+    static Caller caller(Namespace namespace) {
+        return Caller.anonymous("").in(namespace);
+    }
+
     /** Whether this broker leads a queue, or no leader is known. */
     boolean isLedHere(AmqpQueue queue) {
         return leader(queue.topic()) == RemoteQueues.HERE;
@@ -61,7 +67,7 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
         return others == null || leader == RemoteQueues.HERE
                 ? core.appends()
                         .append(
-                                Caller.anonymous(""),
+                                caller(topic.namespace()),
                                 topic.id(),
                                 topic.name(),
                                 0,
@@ -95,8 +101,10 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
                             .asException();
                 }
                 return others == null || leader == RemoteQueues.HERE
-                        ? core.queues().dispatch().join(Caller.anonymous(""), queue.name(), worker, isPolling, line)
-                        : others.join(leader, queue.name(), worker, isPolling, line);
+                        ? core.queues()
+                                .dispatch()
+                                .join(caller(queue.topic().namespace()), queue.name(), worker, isPolling, line)
+                        : others.join(leader, queue.qualifiedName(), worker, isPolling, line);
             }
         };
     }
@@ -135,7 +143,7 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
         return atLeader(queue, (leader, deadline) -> {
             RemoteQueues.Status status = others == null || leader == RemoteQueues.HERE
                     ? statusHere(queue)
-                    : others.status(leader, queue.name(), deadline);
+                    : others.status(leader, queue.qualifiedName(), deadline);
             if (status.reason() == QueueReason.LED_ELSEWHERE) {
                 throw Fault.of(
                                 ErrorCode.SHARD_UNAVAILABLE,
@@ -160,7 +168,7 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
     private CompletableFuture<QueueReason.Standing> explained(AmqpQueue queue) {
         return core.queues()
                 .dispatch()
-                .explain(Caller.anonymous(""), queue.name(), Numbers.ALL)
+                .explain(caller(queue.topic().namespace()), queue.name(), Numbers.ALL)
                 .thenApply(all -> all.get(0));
     }
 
@@ -178,7 +186,7 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
         try {
             return explained(queue);
         } catch (FaultException e) {
-            return CompletableFuture.failedFuture(Replies.noQueue(queue.name()));
+            return CompletableFuture.failedFuture(Replies.noQueue(queue.qualifiedName()));
         }
     }
 
@@ -188,8 +196,14 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
                 queue,
                 (leader, deadline) -> others == null || leader == RemoteQueues.HERE
                         ? new QueueHistory(core.queues().admin())
-                                .purge(Caller.anonymous(""), queue.name(), -1, new StartPoint.AtEnd(), false, deadline)
-                        : others.purge(leader, queue.name(), deadline));
+                                .purge(
+                                        caller(queue.topic().namespace()),
+                                        queue.name(),
+                                        -1,
+                                        new StartPoint.AtEnd(),
+                                        false,
+                                        deadline)
+                        : others.purge(leader, queue.qualifiedName(), deadline));
     }
 
     boolean exists(AmqpQueue queue) {

@@ -1,6 +1,8 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.core.AmqpExchanges;
 import io.millrace.amqp.core.Replies;
+import io.millrace.amqp.core.Vhosts;
 import io.millrace.amqp.state.Handshake;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
@@ -11,6 +13,8 @@ import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.tls.ClientCertificate;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -89,6 +93,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     /** Returns the user of the client, whose rights its methods need. */
     Caller caller() {
         return caller;
+    }
+
+    /** Returns the exchanges of the client's virtual host. */
+    AmqpExchanges exchanges() {
+        return services.exchanges().of(caller.namespace());
     }
 
     Services services() {
@@ -217,7 +226,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         var unused = call.whenComplete((result, failure) -> loop().execute(() -> {
             attempt(channel, method, () -> {
                 if (failure != null) {
-                    throw Replies.of(failure, queue);
+                    throw Replies.of(failure, caller.qualify(queue));
                 }
                 then.accept(result);
             });
@@ -301,11 +310,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
             login(begun, called.id());
         } else if (handshake.isOpen() && called.method() instanceof ClientMethod.UpdateSecret update) {
             await(0, called.id(), "", logins.renew(caller, update.secret(), address()), renewed -> {
-                caller = renewed;
+                caller = renewed.in(caller.namespace());
                 send(0, ServerMethod.updateSecretOk());
             });
         } else {
-            ServerMethod reply = handshake.accept(called.method());
+            ServerMethod reply = handshake.accept(called.method(), this::enter);
             if (reply == null) {
                 decoder.limit(handshake.frame());
                 keepAlive.start(handshake.heartbeat());
@@ -333,6 +342,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
                             this::checkLogin, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
         }
         send(0, handshake.accepted(services.heartbeat()));
+    }
+
+    /** Moves the client to a virtual host. The reply is the same whether it does not exist or is forbidden. */
+    private void enter(String vhost) {
+        try {
+            caller = services.namespaces().enter(caller, Vhosts.namespace(vhost));
+        } catch (FaultException e) {
+            throw e.fault().code() == ErrorCode.SHARD_UNAVAILABLE
+                    ? new AmqpException(ReplyCode.CONNECTION_FORCED, e.fault().message())
+                    : new AmqpException(ReplyCode.NOT_ALLOWED, "vhost " + vhost + " not found");
+        }
     }
 
     /** Returns the certificate that the client has shown. */

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 record ExchangeMethods(Connection connection, int channel, UnaryOperator<String> named) {
     /** Returns whether the method belongs here. */
     boolean receive(Frame.OfMethod called) {
-        AmqpExchanges exchanges = connection.services().exchanges();
+        AmqpExchanges exchanges = connection.exchanges();
         if (called.method() instanceof ClientMethod.ExchangeDeclare declare) {
             call(called.id(), exchanges.declare(declare), declare.noWait(), ServerMethod.exchangeDeclareOk());
         } else if (called.method() instanceof ClientMethod.ExchangeDelete delete) {
@@ -24,7 +24,10 @@ record ExchangeMethods(Connection connection, int channel, UnaryOperator<String>
             ClientMethod.Bind full = bind.isQueue() ? complete(bind) : bind;
             exchanges.checkBind(full);
             if (bind.isQueue() && bind.isAdded()) {
-                var unused = connection.services().queues().get(full.destination(), connection.id());
+                var unused = connection
+                        .services()
+                        .queues()
+                        .get(connection.caller().qualify(full.destination()), connection.id());
             }
             call(called.id(), exchanges.bind(full), bind.noWait(), ServerMethod.bindOk(bind));
         } else {

@@ -1,5 +1,6 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.core.AmqpExchanges;
 import io.millrace.amqp.core.AmqpQueue;
 import io.millrace.amqp.core.Message;
 import io.millrace.amqp.core.Publisher;
@@ -34,6 +35,7 @@ final class Publishes {
     private final Services services;
     private final int channel;
     private final Outstanding outstanding;
+    private final AmqpExchanges exchanges;
     private final RouteCache routes;
     private final ContentAssembly assembly = new ContentAssembly();
     private final Consumer<@Nullable Fault> withoutConfirm = this::storedWithoutConfirm;
@@ -51,7 +53,8 @@ final class Publishes {
         this.services = connection.services();
         this.channel = channel;
         this.outstanding = outstanding;
-        this.routes = new RouteCache(services.exchanges());
+        this.exchanges = connection.exchanges();
+        this.routes = new RouteCache(exchanges);
     }
 
     /** A message, and the queues that it goes to. */
@@ -102,7 +105,7 @@ final class Publishes {
         if (publish.immediate()) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "immediate=true");
         }
-        services.exchanges().checkPublish(publish.exchange());
+        exchanges.checkPublish(publish.exchange());
         assembly.begin(publish);
     }
 

@@ -6,6 +6,7 @@ import io.millrace.amqp.core.Replies;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Frame;
 import io.millrace.amqp.wire.ServerMethod;
+import io.millrace.broker.name.QualifiedName;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.UUID;
@@ -34,7 +35,7 @@ final class QueueMethods {
     /** Returns the name of the queue that a method refers to. */
     String named(String queue) {
         if (queue.isEmpty() && last.isEmpty()) {
-            throw Replies.noQueue("");
+            throw Replies.noQueue(qualify(""));
         }
         return queue.isEmpty() ? last : queue;
     }
@@ -45,7 +46,7 @@ final class QueueMethods {
             declare(called.id(), declare);
         } else if (called.method() instanceof ClientMethod.QueuePurge purge) {
             String queue = named(purge.queue());
-            call(called.id(), queue, () -> queues.purge(queue, connection.id()), count -> {
+            call(called.id(), queue, () -> queues.purge(qualify(queue), connection.id()), count -> {
                 if (!purge.noWait()) {
                     connection.send(channel, ServerMethod.purgeOk(count));
                 }
@@ -55,7 +56,7 @@ final class QueueMethods {
             call(
                     called.id(),
                     queue,
-                    () -> queues.delete(queue, connection.id(), delete.ifUnused(), delete.ifEmpty()),
+                    () -> queues.delete(qualify(queue), connection.id(), delete.ifUnused(), delete.ifEmpty()),
                     count -> {
                         if (!delete.noWait()) {
                             connection.send(channel, ServerMethod.deleteOk(count));
@@ -76,16 +77,20 @@ final class QueueMethods {
             }
         };
         if (declare.passive()) {
-            call(method, queue, () -> queues.figures(queue, connection.id()), declared);
+            call(method, queue, () -> queues.figures(qualify(queue), connection.id()), declared);
         } else {
             AmqpQueues.Wanted wanted = new AmqpQueues.Wanted(
-                    queue, declare.durable(), declare.exclusive(), declare.autoDelete(), declare.arguments());
+                    qualify(queue), declare.durable(), declare.exclusive(), declare.autoDelete(), declare.arguments());
             call(method, queue, () -> queues.declare(wanted, connection.id()), declared);
         }
     }
 
     private <T> void call(int method, String queue, Supplier<CompletableFuture<T>> work, Consumer<T> then) {
         connection.await(channel, method, queue, settled.get().thenCompose(done -> work.get()), then);
+    }
+
+    private QualifiedName qualify(String queue) {
+        return connection.caller().qualify(queue);
     }
 
     private static String newName() {

@@ -1,11 +1,13 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.core.Vhosts;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.FaultException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -112,11 +114,12 @@ final class Rights {
             try {
                 caller.require(right.operation(), right.resource());
             } catch (FaultException e) {
+                QualifiedName name = caller.qualify(right.resource().name());
                 boolean isQueue = right.resource().kind() == Resource.Kind.QUEUE;
                 throw new AmqpException(
                         ReplyCode.ACCESS_REFUSED,
-                        word(right.operation()) + " access to " + (isQueue ? "queue '" : "exchange '")
-                                + right.resource().name() + "' in vhost '/' refused for user '" + caller.user() + "'");
+                        word(right.operation()) + " access to " + (isQueue ? Vhosts.queue(name) : Vhosts.exchange(name))
+                                + " refused for user '" + caller.user() + "'");
             }
         }
     }

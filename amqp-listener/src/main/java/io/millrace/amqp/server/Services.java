@@ -1,10 +1,11 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.AmqpExchanges;
 import io.millrace.amqp.core.AmqpQueues;
+import io.millrace.amqp.core.ExchangesByVhost;
 import io.millrace.amqp.core.Publisher;
 import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.login.ClientLogins;
+import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.tls.BrokerTls;
 import java.time.Duration;
 import java.util.function.LongSupplier;
@@ -17,12 +18,13 @@ import java.util.function.LongSupplier;
  */
 public record Services(
         AmqpQueues queues,
-        AmqpExchanges exchanges,
+        ExchangesByVhost exchanges,
         Publisher publisher,
         MemoryBudget budget,
         UncommittedBytes uncommitted,
         BrokerTls tls,
         ClientLogins logins,
+        NamespaceAdmin namespaces,
         LongSupplier nanos,
         Duration heartbeat,
         int maxBodyBytes) {}

@@ -67,7 +67,7 @@ final class SingleGets implements QueueWorker.Client {
     }
 
     void get(ClientMethod.Get get, int method, String name) {
-        AmqpQueue queue = connection.services().queues().get(name, connection.id());
+        AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(name), connection.id());
         Subscription reader = readers.computeIfAbsent(name, any -> {
             Subscription begun =
                     new Subscription("", connection.services().queues().read(queue, connection.loop(), this), true, 0);
@@ -120,7 +120,7 @@ final class SingleGets implements QueueWorker.Client {
         current = null;
         String queue = wanted.reader.worker().queue().name();
         connection.attempt(channel, wanted.method, () -> {
-            throw Replies.of(failure, queue);
+            throw Replies.of(failure, connection.caller().qualify(queue));
         });
         connection.release();
     }
@@ -151,7 +151,7 @@ final class SingleGets implements QueueWorker.Client {
                 channel,
                 wanted.method,
                 worker.queue().name(),
-                connection.services().queues().figures(worker.queue().name(), connection.id()),
+                connection.services().queues().figures(worker.queue().qualifiedName(), connection.id()),
                 figures -> send(wanted, one, figures.messages()));
         connection.release();
     }
@@ -184,7 +184,7 @@ final class SingleGets implements QueueWorker.Client {
         emptyNanos.remove(worker);
         Current wanted = current;
         if (wanted != null && wanted.reader.worker() == worker) {
-            fail(wanted, Replies.noQueue(worker.queue().name()));
+            fail(wanted, Replies.noQueue(worker.queue().qualifiedName()));
         }
     }
 

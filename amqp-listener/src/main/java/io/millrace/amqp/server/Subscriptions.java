@@ -111,7 +111,7 @@ final class Subscriptions implements QueueWorker.Client {
                 throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "the argument " + argument + " is not served");
             }
         }
-        AmqpQueue queue = connection.services().queues().get(queueName, connection.id());
+        AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(queueName), connection.id());
         QueueWorker worker = connection.services().queues().join(queue, method.exclusive(), connection.loop(), this);
         Subscription subscription = new Subscription(tag, worker, !method.noAck(), prefetch);
         if (common > 0) {

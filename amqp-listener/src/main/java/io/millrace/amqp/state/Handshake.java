@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The begin of a connection: login, limits, virtual host. */
@@ -72,17 +73,16 @@ public final class Handshake {
     /**
      * Returns the reply to the next method; null: it has none.
      *
+     * @param open receives the virtual host that the client asks for, and throws if it is refused
      * @throws AmqpException if the method is not expected
      */
-    public @Nullable ServerMethod accept(ClientMethod method) {
+    public @Nullable ServerMethod accept(ClientMethod method, Consumer<String> open) {
         if (step == Step.LIMITS && method instanceof ClientMethod.TuneOk wanted) {
             agree(wanted);
             return null;
         }
         if (step == Step.HOST && method instanceof ClientMethod.ConnectionOpen host) {
-            if (!host.vhost().equals("/")) {
-                throw new AmqpException(ReplyCode.NOT_ALLOWED, "vhost " + host.vhost() + " not found");
-            }
+            open.accept(host.vhost());
             step = Step.OPEN;
             return ServerMethod.connectionOpenOk();
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.Settled;
@@ -46,7 +47,7 @@ final class QueueWorkerTest {
         return new AmqpQueue(
                 new Topic(
                         id,
-                        "",
+                        Namespace.DEFAULT,
                         "t",
                         Topic.State.LIVE,
                         Placement.RANGES,

@@ -11,6 +11,7 @@ import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.Login;
+import io.millrace.broker.name.Namespace;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -116,7 +117,11 @@ final class RightsTest {
     @Test
     void aUserWithoutRightsIsRefused() {
         Caller eve = new Caller(
-                "eve", "", new Login(new Credential.Checked()), new Access(() -> AccessImage.EMPTY, Audit.NONE));
+                "eve",
+                "",
+                new Login(new Credential.Checked()),
+                Namespace.DEFAULT,
+                new Access(() -> AccessImage.EMPTY, Audit.NONE));
         NEEDED.keySet()
                 .forEach(method -> assertThatThrownBy(() -> Rights.check(eve, rights(method)))
                         .isInstanceOf(AmqpException.class)

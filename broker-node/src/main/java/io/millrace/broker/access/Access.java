@@ -1,6 +1,7 @@
 package io.millrace.broker.access;
 
 import io.millrace.broker.access.Rules.Decision;
+import io.millrace.broker.name.Namespace;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,24 @@ public record Access(Supplier<AccessImage> image, Audit audit) {
         }
         return user.isAdministrator()
                 ? Decision.ADMINISTRATOR
-                : current.rules().decide(user.subjects(), caller.address(), operation, resource);
+                : current.rules().decide(user.subjects(), caller.address(), operation, caller.namespace(), resource);
+    }
+
+    /**
+     * Whether a caller may use its namespace: the default one, that of its user, or one in which a rule allows it
+     * something. A caller that may change all rules may use all namespaces.
+     */
+    boolean mayEnter(Caller caller) {
+        Namespace namespace = caller.namespace();
+        if (namespace.isDefault()) {
+            return true;
+        }
+        AccessImage current = image.get();
+        User user = user(caller, current);
+        return (user != null
+                        && (user.namespace().equals(namespace)
+                                || current.rules().allowsAny(user.subjects(), namespace)))
+                || decide(caller, Operation.ALTER, Resource.CLUSTER).isAllowed();
     }
 
     /** Returns the user whose rights a caller has; null: there is none. */

@@ -1,5 +1,6 @@
 package io.millrace.broker.access;
 
+import io.millrace.broker.name.Namespace;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -68,6 +69,12 @@ public final class AccessImage {
         SortedSet<Rule> nextRules = new TreeSet<>(stored);
         nextRules.removeIf(rule -> rule.subject().equals("user:" + name));
         return new AccessImage(nextUsers, nextTokens, nextRules);
+    }
+
+    /** Removes the rules of a namespace. */
+    public AccessImage withoutRules(Namespace namespace) {
+        SortedSet<Rule> next = new TreeSet<>(stored);
+        return next.removeIf(rule -> rule.namespace().equals(namespace)) ? withRules(next) : this;
     }
 
     public AccessImage withTokens(Map<String, Token> next) {

@@ -1,5 +1,7 @@
 package io.millrace.broker.access;
 
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
@@ -12,20 +14,45 @@ import org.jspecify.annotations.Nullable;
  * @param user the name of the user; empty for a client without a login
  * @param address of the client, for rules, messages and logs; empty if unknown
  * @param login what proves the user's name
+ * @param namespace of all names that the caller uses
  * @param access decides what the caller may do; null: the caller may do everything
  */
 public record Caller(
-        String user, String address, Login login, @Nullable Access access) {
+        String user,
+        String address,
+        Login login,
+        Namespace namespace,
+        @Nullable Access access) {
     /** The broker's own work, such as forwarding dead letters. Front-ends never pass it. */
-    public static final Caller BROKER = new Caller("", "", new Login(new Credential.Checked()), null);
+    public static final Caller BROKER =
+            new Caller("", "", new Login(new Credential.Checked()), Namespace.DEFAULT, null);
 
     /** A call whose client is not known. It may do nothing. */
-    public static final Caller UNKNOWN =
-            new Caller("", "", new Login(new Credential.Checked()), new Access(() -> AccessImage.EMPTY, Audit.NONE));
+    public static final Caller UNKNOWN = new Caller(
+            "",
+            "",
+            new Login(new Credential.Checked()),
+            Namespace.DEFAULT,
+            new Access(() -> AccessImage.EMPTY, Audit.NONE));
 
     /** Returns a client of a broker that requires no logins. */
     public static Caller anonymous(String address) {
-        return new Caller("", address, new Login(new Credential.Checked()), null);
+        return new Caller("", address, new Login(new Credential.Checked()), Namespace.DEFAULT, null);
+    }
+
+    /** Returns the same caller in another namespace. Front-ends get it from {@code NamespaceAdmin.enter}. */
+    public Caller in(Namespace other) {
+        return new Caller(user, address, login, other, access);
+    }
+
+    /** Returns what a name of this caller refers to. */
+    public QualifiedName qualify(String name) {
+        return namespace.qualify(name);
+    }
+
+    /** Whether the caller may use its namespace. Each operation in it needs its own right. */
+    public boolean mayEnter() {
+        return access == null || access.mayEnter(this);
     }
 
     /** Whether the login that proved the caller's name has ended before it expired. */
@@ -65,6 +92,13 @@ public record Caller(
                                 : "There is no " + resource + " that " + (user.isEmpty() ? "the client" : user)
                                         + " may see.")
                 .asException();
+    }
+
+    /** Reports a refusal to the audit log, where the caller gets another fault than NOT_AUTHORIZED. */
+    public void reportRefusal(Operation operation, Resource resource) {
+        if (access != null) {
+            access.audit().decided(this, operation, resource, false);
+        }
     }
 
     /** As {@link #require}, for a topic. */

@@ -1,5 +1,6 @@
 package io.millrace.broker.access;
 
+import io.millrace.broker.name.Namespace;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -109,7 +110,9 @@ public sealed interface Credential {
                     User.Method.OIDC,
                     all,
                     isAdministrator || (known != null && known.isAdministrator()),
-                    List.of());
+                    List.of(),
+                    0,
+                    known == null ? Namespace.DEFAULT : known.namespace());
         }
     }
 }

@@ -1,9 +1,10 @@
 package io.millrace.broker.access;
 
+import io.millrace.broker.name.Namespace;
 import java.util.Locale;
 
 /**
- * What a caller reads or changes.
+ * What a caller reads or changes. Topics, groups, queues and transactions are in the namespace of the caller.
  *
  * @param name empty for the cluster
  */
@@ -19,7 +20,8 @@ public record Resource(Kind kind, String name) {
         GROUP,
         QUEUE,
         TRANSACTION,
-        CLUSTER;
+        CLUSTER,
+        NAMESPACE;
 
         /** Returns the word for messages and commands. */
         public String word() {
@@ -37,6 +39,19 @@ public record Resource(Kind kind, String name) {
 
     public static Resource queue(String name) {
         return new Resource(Kind.QUEUE, name);
+    }
+
+    public static Resource namespace(Namespace namespace) {
+        return new Resource(Kind.NAMESPACE, namespace.name());
+    }
+
+    /** Returns the namespace whose rules apply to this resource, if a caller in {@code current} names it. */
+    Namespace scope(Namespace current) {
+        return switch (kind) {
+            case TOPIC, GROUP, QUEUE, TRANSACTION -> current;
+            case NAMESPACE -> new Namespace(name);
+            case CLUSTER -> Namespace.DEFAULT;
+        };
     }
 
     /** Returns a part of the cluster that only administrators manage, such as {@code user/ann}. No rule names it. */

@@ -1,6 +1,7 @@
 package io.millrace.broker.access;
 
 import com.google.common.net.InetAddresses;
+import io.millrace.broker.name.Namespace;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -11,12 +12,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param subject {@code user:NAME}, {@code role:NAME}, or {@code *} for every user
  * @param address the IP address of the client, or {@code *}
+ * @param namespace of the resource. A rule for the cluster is in the default one, a rule for a namespace in that one
  * @param name of the resource, or the prefix of names; an empty prefix stands for all
  */
 public record Rule(
         Effect effect,
         String subject,
         String address,
+        Namespace namespace,
         Resource.Kind kind,
         String name,
         boolean isPrefix,
@@ -28,7 +31,8 @@ public record Rule(
     private static final Pattern ADDRESS = Pattern.compile("\\*|[0-9a-fA-F:.]{2,45}");
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]{0,249}");
 
-    private static final Comparator<Rule> ORDER = Comparator.comparing(Rule::subject)
+    private static final Comparator<Rule> ORDER = Comparator.comparing(Rule::namespace)
+            .thenComparing(Rule::subject)
             .thenComparing(Rule::kind)
             .thenComparing(Rule::name)
             .thenComparing(Rule::isPrefix)
@@ -42,6 +46,22 @@ public record Rule(
         DENY
     }
 
+    public Rule {
+        namespace = new Resource(kind, name).scope(namespace);
+    }
+
+    /** Creates a rule in the default namespace. */
+    public Rule(
+            Effect effect,
+            String subject,
+            String address,
+            Resource.Kind kind,
+            String name,
+            boolean isPrefix,
+            Operation operation) {
+        this(effect, subject, address, Namespace.DEFAULT, kind, name, isPrefix, operation);
+    }
+
     /** Returns why there must not be such a rule; null: it may be stored. */
     public @Nullable String fault() {
         if (!SUBJECT.matcher(subject).matches()) {
@@ -49,6 +69,9 @@ public record Rule(
         }
         if (!ADDRESS.matcher(address).matches()) {
             return "The address of a rule is an IP address or *, not '" + address + "'.";
+        }
+        if (namespace.nameFault() != null || (kind == Resource.Kind.NAMESPACE && isPrefix)) {
+            return "A rule is for one namespace, by its full name.";
         }
         if (kind == Resource.Kind.CLUSTER
                 ? !name.isEmpty() || isPrefix
@@ -92,6 +115,7 @@ public record Rule(
     public String toString() {
         return effect.name().toLowerCase(Locale.ROOT) + " " + subject + " " + operation + " on "
                 + (kind == Resource.Kind.CLUSTER ? "the cluster" : kind.word() + " " + name + (isPrefix ? "*" : ""))
+                + (namespace.isDefault() || kind == Resource.Kind.NAMESPACE ? "" : " in namespace " + namespace)
                 + (address.equals(ANY) ? "" : " from " + address);
     }
 }

@@ -1,9 +1,10 @@
 package io.millrace.broker.access;
 
+import io.millrace.broker.name.Namespace;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,8 +19,12 @@ import org.jspecify.annotations.Nullable;
 public final class Rules {
     public static final Rules NONE = new Rules(List.of());
 
-    private final Map<Resource, List<Rule>> byName = new HashMap<>();
-    private final Map<Resource.Kind, TreeMap<String, List<Rule>>> byPrefix = new EnumMap<>(Resource.Kind.class);
+    private final Map<Scope, Map<String, List<Rule>>> byName = new HashMap<>();
+    private final Map<Scope, TreeMap<String, List<Rule>>> byPrefix = new HashMap<>();
+    /** The subjects of the rules that allow something, in each namespace. */
+    private final Map<Namespace, Set<String>> allowed = new HashMap<>();
+
+    private record Scope(Namespace namespace, Resource.Kind kind) {}
 
     /**
      * The answer to a question.
@@ -28,19 +33,21 @@ public final class Rules {
      */
     public record Decision(boolean isAllowed, @Nullable Rule decisive) {
         static final Decision ADMINISTRATOR = new Decision(true, null);
-        static final Decision NONE = new Decision(false, null);
+        public static final Decision NONE = new Decision(false, null);
     }
 
     public Rules(Collection<Rule> rules) {
         for (Rule rule : rules) {
-            (rule.isPrefix()
-                            ? byPrefix.computeIfAbsent(rule.kind(), kind -> new TreeMap<>())
-                                    .computeIfAbsent(rule.name(), name -> new ArrayList<>())
-                            : byName.computeIfAbsent(
-                                    new Resource(rule.kind(), rule.name()), resource -> new ArrayList<>()))
+            Scope scope = new Scope(rule.namespace(), rule.kind());
+            Map<String, List<Rule>> names = byName.computeIfAbsent(scope, any -> new HashMap<>());
+            (rule.isPrefix() ? byPrefix.computeIfAbsent(scope, any -> new TreeMap<>()) : names)
+                    .computeIfAbsent(rule.name(), any -> new ArrayList<>())
                     .add(rule);
-            if (rule.effect() == Rule.Effect.DENY && rule.kind() == Resource.Kind.QUEUE) {
-                byName.computeIfAbsent(Resource.EVERY_QUEUE, resource -> new ArrayList<>())
+            if (rule.effect() == Rule.Effect.ALLOW) {
+                allowed.computeIfAbsent(rule.namespace(), any -> new HashSet<>())
+                        .add(rule.subject());
+            } else if (rule.kind() == Resource.Kind.QUEUE) {
+                names.computeIfAbsent(Resource.EVERY_QUEUE.name(), any -> new ArrayList<>())
                         .add(rule);
             }
         }
@@ -50,12 +57,20 @@ public final class Rules {
      * Returns whether a client may do this.
      *
      * @param subjects the client's user and roles, as rules name them, and {@link Rule#ANY}
+     * @param namespace of the client
      */
-    public Decision decide(Set<String> subjects, String address, Operation operation, Resource resource) {
-        Decision decision = decideHere(subjects, address, operation, resource);
+    public Decision decide(
+            Set<String> subjects, String address, Operation operation, Namespace namespace, Resource resource) {
+        Decision decision = decide(subjects, address, operation, applying(resource.scope(namespace), resource));
         return decision.decisive() == null && isImpliedByCluster(operation, resource.kind())
-                ? decideHere(subjects, address, operation, Resource.CLUSTER)
+                ? decide(subjects, address, operation, matching(Namespace.DEFAULT, Resource.CLUSTER))
                 : decision;
+    }
+
+    /** Whether a rule allows one of the subjects something in a namespace. */
+    boolean allowsAny(Set<String> subjects, Namespace namespace) {
+        Set<String> known = allowed.getOrDefault(namespace, Set.of());
+        return subjects.stream().anyMatch(known::contains);
     }
 
     /** Whether the right to the cluster includes that to each resource of the kind. */
@@ -63,14 +78,14 @@ public final class Rules {
         return switch (kind) {
             case TOPIC -> operation == Operation.CREATE || operation == Operation.DESCRIBE;
             case GROUP, QUEUE -> operation == Operation.DESCRIBE;
-            case TRANSACTION, CLUSTER -> false;
+            case TRANSACTION, CLUSTER, NAMESPACE -> false;
         };
     }
 
-    private Decision decideHere(Set<String> subjects, String address, Operation operation, Resource resource) {
+    private static Decision decide(Set<String> subjects, String address, Operation operation, List<Rule> rules) {
         Predicate<Rule> isForClient = rule -> subjects.contains(rule.subject()) && rule.isFor(address);
         Rule allowing = null;
-        for (Rule rule : matching(resource)) {
+        for (Rule rule : rules) {
             if (!isForClient.test(rule)) {
                 continue;
             }
@@ -85,9 +100,20 @@ public final class Rules {
         return new Decision(allowing != null, allowing);
     }
 
-    private List<Rule> matching(Resource resource) {
-        List<Rule> matching = new ArrayList<>(byName.getOrDefault(resource, List.of()));
-        TreeMap<String, List<Rule>> prefixes = byPrefix.get(resource.kind());
+    /** Returns the rules for a resource, and those for the namespace that contains it. */
+    private List<Rule> applying(Namespace namespace, Resource resource) {
+        List<Rule> rules = matching(namespace, resource);
+        if (resource.kind() != Resource.Kind.CLUSTER && resource.kind() != Resource.Kind.NAMESPACE) {
+            rules.addAll(matching(namespace, Resource.namespace(namespace)));
+        }
+        return rules;
+    }
+
+    private List<Rule> matching(Namespace namespace, Resource resource) {
+        Scope scope = new Scope(namespace, resource.kind());
+        List<Rule> matching =
+                new ArrayList<>(byName.getOrDefault(scope, Map.of()).getOrDefault(resource.name(), List.of()));
+        TreeMap<String, List<Rule>> prefixes = byPrefix.get(scope);
         if (prefixes == null) {
             return matching;
         }

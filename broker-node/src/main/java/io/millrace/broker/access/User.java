@@ -1,5 +1,6 @@
 package io.millrace.broker.access;
 
+import io.millrace.broker.name.Namespace;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param isAdministrator no rule applies to an administrator, who may do everything
  * @param verifiers empty: the user has no password, only tokens
  * @param certificatesSinceMillis certificates whose validity begins earlier are revoked
+ * @param namespace of the calls and connections that name none
  */
 public record User(
         String name,
@@ -20,7 +22,8 @@ public record User(
         Set<String> roles,
         boolean isAdministrator,
         List<ScramVerifier> verifiers,
-        long certificatesSinceMillis) {
+        long certificatesSinceMillis,
+        Namespace namespace) {
     static final String NAME = "[A-Za-z0-9][A-Za-z0-9._@+=-]{0,127}";
 
     private static final Pattern LEGAL = Pattern.compile(NAME);
@@ -34,9 +37,9 @@ public record User(
         OIDC
     }
 
-    /** Creates a user without revoked certificates. */
+    /** Creates a user of the default namespace, without revoked certificates. */
     public User(String name, Method method, Set<String> roles, boolean isAdministrator, List<ScramVerifier> verifiers) {
-        this(name, method, roles, isAdministrator, verifiers, 0);
+        this(name, method, roles, isAdministrator, verifiers, 0, Namespace.DEFAULT);
     }
 
     public User {

@@ -6,6 +6,7 @@ import io.grpc.Channel;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.PublicMethods;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
@@ -39,6 +40,9 @@ public final class Console implements Consumer<HttpCall> {
 
     /** The console's pages send this header with each call. Pages of other sites cannot. */
     private static final String PAGE = "Millrace-Console";
+
+    /** Selects the namespace of a call. */
+    private static final String NAMESPACE = "Millrace-Namespace";
 
     private final JsonCalls calls;
     private final BrokerChannels brokers;
@@ -140,7 +144,7 @@ public final class Console implements Consumer<HttpCall> {
         }
         Caller caller;
         try {
-            caller = sessions.caller(exchange, isPage);
+            caller = in(exchange.header(NAMESPACE), sessions.caller(exchange, isPage));
         } catch (FaultException e) {
             refuse(exchange, e.fault());
             return;
@@ -166,6 +170,11 @@ public final class Console implements Consumer<HttpCall> {
         } catch (FaultException e) {
             answer.end(new FaultCodec(0).encode(e.fault()));
         }
+    }
+
+    /** Returns the caller in the requested namespace. The broker that answers checks whether the caller may use it. */
+    private static Caller in(@Nullable String requested, Caller caller) {
+        return requested == null ? caller : caller.in(new Namespace(requested).checked());
     }
 
     /** Answers once the password is checked, and needs no thread until then. The page receives no token. */

@@ -9,6 +9,7 @@ import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.produce.Appends;
 import io.millrace.broker.produce.JointRecords;
@@ -20,6 +21,7 @@ import io.millrace.broker.verify.Verification;
 public record Core(
         MetadataShard metadata,
         Partitions partitions,
+        NamespaceAdmin namespaces,
         Topics topics,
         ProducerIds producerIds,
         Appends appends,

@@ -260,10 +260,10 @@ public final class FetchSession {
     }
 
     private void checkFence(Place place, FetchQuery.Fence fence) {
-        UUID group = fetches.groups.id(fence.group(), fetches.nanos.getAsLong() + GROUP_NANOS);
+        UUID group = fetches.groups.id(caller.qualify(fence.group()), fetches.nanos.getAsLong() + GROUP_NANOS);
         Position position = place.shard().groups().position(place.id(), group);
         if (position == null) {
-            fetches.groups.forget(fence.group());
+            fetches.groups.forget(caller.qualify(fence.group()));
             throw Fault.of(
                             ErrorCode.POSITION_NOT_READY,
                             place.resource(),

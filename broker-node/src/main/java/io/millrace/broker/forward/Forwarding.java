@@ -3,6 +3,7 @@ package io.millrace.broker.forward;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.name.Namespace;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.ProducePart;
 import java.util.ArrayList;
@@ -49,7 +50,10 @@ public final class Forwarding implements AutoCloseable {
     public Reading reading(FetchRequest request, int maxBytes, Function<FetchRequest, Reading> here) {
         Map<Integer, List<Integer>> byLeader = byLeader(
                 request.getPartsList(),
-                part -> leaders.of(id(part.getTopicId()), part.getTopic(), part.getPartition()));
+                part -> leaders.of(
+                        id(part.getTopicId()),
+                        Origin.currentNamespace().qualify(part.getTopic()),
+                        part.getPartition()));
         if (byLeader.size() > 1) {
             List<SplitReading.Share> shares = new ArrayList<>();
             Context call = Context.current(); // the shares are read on other threads, too
@@ -83,9 +87,10 @@ public final class Forwarding implements AutoCloseable {
     }
 
     /** Returns the indexes of an append's parts that other brokers lead, by leader. */
-    public Map<Integer, List<Integer>> byLeader(List<ProducePart> parts) {
-        Map<Integer, List<Integer>> byLeader =
-                byLeader(parts, part -> leaders.of(id(part.getTopicId()), part.getTopic(), part.getPartition()));
+    public Map<Integer, List<Integer>> byLeader(Namespace namespace, List<ProducePart> parts) {
+        Map<Integer, List<Integer>> byLeader = byLeader(
+                parts,
+                part -> leaders.of(id(part.getTopicId()), namespace.qualify(part.getTopic()), part.getPartition()));
         byLeader.remove(Leaders.HERE);
         return byLeader;
     }

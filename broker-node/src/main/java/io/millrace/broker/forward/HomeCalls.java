@@ -30,7 +30,7 @@ public record HomeCalls(Leaders leaders, Outcomes outcomes, Traffic traffic, Lon
      */
     public <Q, A> A call(
             String group, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
-        return call(leaders.ofGroup(group), method, request, deadlineNanos, here);
+        return call(leaders.ofGroup(Origin.currentNamespace().qualify(group)), method, request, deadlineNanos, here);
     }
 
     /** Executes a call at the leader of a shard, in the same way. */
@@ -72,7 +72,7 @@ public record HomeCalls(Leaders leaders, Outcomes outcomes, Traffic traffic, Lon
 
     /** Opens the stream of a group's member to its coordinator. @return null: this broker has to answer */
     public @Nullable StreamRelay<JoinRequest, JoinResponse> join(String group, StreamRelay.Back<JoinResponse> back) {
-        int leader = leaders.ofGroup(group);
+        int leader = leaders.ofGroup(Origin.currentNamespace().qualify(group));
         return leader == Leaders.HERE ? null : relay(leader, GroupServiceGrpc.getJoinMethod(), back);
     }
 

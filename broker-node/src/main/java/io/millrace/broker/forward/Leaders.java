@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.broker.tls.PeerTls;
@@ -104,9 +105,9 @@ public final class Leaders implements AutoCloseable {
      * Returns the other broker that leads a partition, or {@link #HERE}. The latter also applies to a partition that
      * does not exist, or has no known leader.
      */
-    public int of(@Nullable UUID topicId, String topic, int partition) {
+    public int of(@Nullable UUID topicId, QualifiedName topic, int partition) {
         ClusterImage image = partitions.image();
-        Topic found = topicId == null ? image.topic(topic) : image.topic(topicId);
+        Topic found = topicId == null ? image.topic(topic) : image.topic(topic.namespace(), topicId);
         if (found == null || partition < 0 || partition >= found.partitions().size()) {
             return HERE;
         }
@@ -123,7 +124,7 @@ public final class Leaders implements AutoCloseable {
      * Returns the other broker that coordinates a group, or {@link #HERE}, also if no coordinator is known. @throws
      * FaultException SHARD_UNAVAILABLE
      */
-    int ofGroup(String group) {
+    int ofGroup(QualifiedName group) {
         return ofShard(partitions.home(group));
     }
 

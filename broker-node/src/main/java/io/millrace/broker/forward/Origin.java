@@ -7,6 +7,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
+import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.IdentityClaims;
 import io.millrace.internal.v1.OnBehalf;
 import java.util.Set;
@@ -24,14 +25,20 @@ public final class Origin extends CallCredentials {
     public static final Metadata.Key<byte[]> ON_BEHALF =
             Metadata.Key.of("millrace-on-behalf-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
+    public static final Metadata.Key<String> NAMESPACE =
+            Metadata.Key.of("millrace-namespace", Metadata.ASCII_STRING_MARSHALLER);
+
     private static final Context.Key<Origin> KEY = Context.key("millrace-origin");
 
     private final Metadata headers = new Metadata();
+    private final Namespace namespace;
 
     /** The client of a call, as another broker has checked it. */
     public record Client(String user, String address, Credential credential) {}
 
     private Origin(Caller caller, @Nullable String authorization) {
+        namespace = caller.namespace();
+        headers.put(NAMESPACE, namespace.name());
         if (caller.access() != null) {
             headers.put(ON_BEHALF, encode(caller));
         } else if (authorization != null) {
@@ -51,7 +58,9 @@ public final class Origin extends CallCredentials {
      *     client has sent none
      */
     public static Context in(Context call, Caller caller, @Nullable String authorization) {
-        return caller.access() == null && authorization == null
+        return caller.access() == null
+                        && authorization == null
+                        && caller.namespace().isDefault()
                 ? call
                 : call.withValue(KEY, new Origin(caller, authorization));
     }
@@ -94,9 +103,15 @@ public final class Origin extends CallCredentials {
         }
     }
 
-    /** Returns the origin of the call that is served on this thread; null: its client has no login. */
+    /** Returns the origin of the call that is served on this thread; null: its client has no login and no namespace. */
     static @Nullable Origin current() {
         return KEY.get();
+    }
+
+    /** Returns the namespace of the call that is served on this thread. */
+    static Namespace currentNamespace() {
+        Origin origin = current();
+        return origin == null ? Namespace.DEFAULT : origin.namespace;
     }
 
     /** Returns the options of a call that is made for this origin. */

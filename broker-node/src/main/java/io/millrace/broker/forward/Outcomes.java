@@ -40,6 +40,12 @@ final class Outcomes {
         return lost(broker, String.valueOf(status.getDescription()), mayBeDone);
     }
 
+    /** Returns the fault of a stream to a leader that has ended with this failure. */
+    Fault broken(int broker, Throwable failure) {
+        return FaultCodec.decode(
+                failed(broker, Status.fromThrowable(failure), Status.trailersFromThrowable(failure), false));
+    }
+
     private ErrorDetail lost(int broker, String why, boolean mayBeDone) {
         String resource = "broker/" + broker;
         return codec.encode(

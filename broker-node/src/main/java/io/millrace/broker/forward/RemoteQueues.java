@@ -1,5 +1,6 @@
 package io.millrace.broker.forward;
 
+import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
@@ -12,9 +13,12 @@ import io.millrace.broker.access.Credential;
 import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.login.Logins;
+import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.WorkerLine;
@@ -33,11 +37,14 @@ import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
 import io.netty.channel.EventLoopGroup;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The queues that other brokers lead, for front-ends whose clients reach only this broker. These queues have topics
@@ -52,12 +59,16 @@ public final class RemoteQueues implements AutoCloseable {
     private final HomeCalls calls;
 
     /** The calls are those of this broker, which has checked the rights of its clients. */
-    private final Context own;
+    private final Caller own;
+
+    private final Partitions partitions;
+    private final Traffic traffic = new Traffic();
+    private final LongSupplier nanos;
 
     private final ReentrantLock lock = new ReentrantLock();
 
     @GuardedBy("lock")
-    private final AppendRelay appends;
+    private final Map<Namespace, AppendRelay> appends = new HashMap<>();
 
     /**
      * @param self this broker
@@ -72,19 +83,36 @@ public final class RemoteQueues implements AutoCloseable {
             EventLoopGroup loops,
             Logins logins,
             LongSupplier nanos) {
-        Traffic traffic = new Traffic();
+        this.partitions = partitions;
+        this.nanos = nanos;
         this.leaders =
                 new Leaders(self, partitions, limits.maxBatchBytes(), limits.maxCallsPerConnection(), tls, loops);
         silentBrokers.listen(leaders::silent);
         this.outcomes = new Outcomes(self);
         this.calls = new HomeCalls(leaders, outcomes, traffic, nanos);
-        this.own = Origin.in(
-                Context.ROOT,
-                logins.isPossible()
-                        ? logins.checked(Access.LOCAL_ADMINISTRATOR, "", new Credential.Checked())
-                        : Caller.anonymous(""),
-                null);
-        this.appends = Origin.within(own, () -> new AppendRelay(leaders, outcomes, traffic, () -> {}, nanos));
+        this.own = logins.isPossible()
+                ? logins.checked(Access.LOCAL_ADMINISTRATOR, "", new Credential.Checked())
+                : Caller.anonymous("");
+    }
+
+    /** Runs a task whose calls are in a namespace. */
+    private <V> V within(Namespace namespace, Supplier<V> task) {
+        return Origin.within(Origin.in(Context.ROOT, own.in(namespace), null), task);
+    }
+
+    /** Returns the relay of a namespace. Ends those of deleted namespaces before it adds one. */
+    @GuardedBy("lock")
+    private AppendRelay appends(Namespace namespace) {
+        AppendRelay relay = appends.get(namespace);
+        if (relay == null) {
+            NamespaceSet existing = partitions.image().namespaces();
+            Map<Namespace, AppendRelay> ofDeleted = Maps.filterKeys(appends, known -> !existing.contains(known));
+            ofDeleted.values().forEach(AppendRelay::end);
+            ofDeleted.clear();
+            relay = within(namespace, () -> new AppendRelay(leaders, outcomes, traffic, () -> {}, nanos));
+            appends.put(namespace, relay);
+        }
+        return relay;
     }
 
     /**
@@ -97,7 +125,7 @@ public final class RemoteQueues implements AutoCloseable {
 
     /** Returns the other broker that leads the queues of a topic, or {@link #HERE}. */
     public int leader(Topic topic) {
-        return leaders.of(topic.id(), topic.name(), 0);
+        return leaders.of(topic.id(), topic.qualifiedName(), 0);
     }
 
     /** Appends a batch at another broker. The future fails with a {@link FaultException}. */
@@ -110,7 +138,7 @@ public final class RemoteQueues implements AutoCloseable {
         CompletableFuture<List<ProduceResult>> answered;
         lock.lock();
         try {
-            answered = appends.pass(broker, List.of(part), deadlineNanos);
+            answered = appends(topic.namespace()).pass(broker, List.of(part), deadlineNanos);
         } finally {
             lock.unlock();
         }
@@ -128,12 +156,12 @@ public final class RemoteQueues implements AutoCloseable {
      * @param isPolling the worker only asks for single messages, and does not count as a consumer
      * @param line called on network threads
      */
-    public QueueDispatch.Session join(int broker, String queue, UUID id, boolean isPolling, WorkerLine line) {
+    public QueueDispatch.Session join(int broker, QualifiedName queue, UUID id, boolean isPolling, WorkerLine line) {
         ClientCall<WorkRequest, WorkResponse> call = leaders.stream(
                 broker,
                 QueueServiceGrpc.getWorkMethod(),
-                Origin.within(own, () -> Origin.with(Origin.current(), CallOptions.DEFAULT)));
-        return WorkRelay.begin(broker, isPolling ? polling(call) : call, outcomes, queue, id, line);
+                within(queue.namespace(), () -> Origin.with(Origin.current(), CallOptions.DEFAULT)));
+        return WorkRelay.begin(broker, isPolling ? polling(call) : call, outcomes, queue.name(), id, line);
     }
 
     /** Returns a call whose Hello says that the worker polls. */
@@ -152,8 +180,8 @@ public final class RemoteQueues implements AutoCloseable {
     }
 
     /** Returns the state of a queue. Blocks for up to the deadline. */
-    public Status status(int broker, String queue, long deadlineNanos) {
-        return Origin.within(own, () -> describe(broker, queue, deadlineNanos));
+    public Status status(int broker, QualifiedName queue, long deadlineNanos) {
+        return within(queue.namespace(), () -> describe(broker, queue.name(), deadlineNanos));
     }
 
     private Status describe(int broker, String queue, long deadlineNanos) {
@@ -188,11 +216,11 @@ public final class RemoteQueues implements AutoCloseable {
     }
 
     /** Drops the messages that wait, and returns their number. Blocks for up to the deadline. */
-    public long purge(int broker, String queue, long deadlineNanos) {
+    public long purge(int broker, QualifiedName queue, long deadlineNanos) {
         PurgeQueueRequest request =
-                PurgeQueueRequest.newBuilder().setQueue(queue).build();
-        return Origin.within(
-                own,
+                PurgeQueueRequest.newBuilder().setQueue(queue.name()).build();
+        return within(
+                queue.namespace(),
                 () -> calls.ask(broker, QueueServiceGrpc.getPurgeQueueMethod(), request, deadlineNanos)
                         .getMessages());
     }

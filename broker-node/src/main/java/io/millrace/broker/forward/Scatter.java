@@ -27,7 +27,7 @@ record Scatter<Q, A, I, R>(
         List<I> parts = split.parts().apply(request);
         Map<Integer, List<Integer>> byLeader = Forwarding.byLeader(parts, part -> {
             SplitCall.Spot spot = split.spot().apply(part);
-            return leaders.of(null, spot.topic(), spot.partition());
+            return leaders.of(null, Origin.currentNamespace().qualify(spot.topic()), spot.partition());
         });
         if (byLeader.isEmpty() || (byLeader.size() == 1 && byLeader.containsKey(Leaders.HERE))) {
             return answer(split.results().apply(here.apply(request)));

@@ -1,12 +1,10 @@
 package io.millrace.broker.forward;
 
 import io.grpc.ClientCall;
-import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.millrace.error.Fault;
-import io.millrace.error.FaultCodec;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +21,7 @@ public final class StreamRelay<Q, A> {
     private final Outcomes outcomes;
     private final Back<A> back;
     private final AtomicBoolean owesReady = new AtomicBoolean();
+    private final AtomicBoolean owesNext = new AtomicBoolean();
     private final AtomicBoolean isCancelled = new AtomicBoolean();
     private volatile @Nullable ClientCallStreamObserver<Q> requests;
 
@@ -31,8 +30,11 @@ public final class StreamRelay<Q, A> {
         /** The last request was sent: the next one may follow. */
         void ready();
 
-        /** Passes a response to the client. The next one comes after {@link StreamRelay#next}. */
+        /** Passes a response to the client. */
         void passBack(A response);
+
+        /** Whether the client takes another response. If not, call {@link StreamRelay#resume} once it does. */
+        boolean isReading();
 
         /** @param why null: the other broker has completed the stream */
         void ended(@Nullable Fault why);
@@ -61,12 +63,13 @@ public final class StreamRelay<Q, A> {
         @Override
         public void onNext(A response) {
             back.passBack(response);
+            owesNext.set(true);
+            resume();
         }
 
         @Override
         public void onError(Throwable failure) {
-            back.ended(FaultCodec.decode(outcomes.failed(
-                    broker, Status.fromThrowable(failure), Status.trailersFromThrowable(failure), false)));
+            back.ended(outcomes.broken(broker, failure));
         }
 
         @Override
@@ -107,8 +110,11 @@ public final class StreamRelay<Q, A> {
         }
     }
 
-    public void next() {
-        requests().request(1);
+    /** Requests the next response, if the client has read the previous one. */
+    public void resume() {
+        if (back.isReading() && owesNext.compareAndSet(true, false)) {
+            requests().request(1);
+        }
     }
 
     /** Cancels the stream, since the client's stream has ended. */

@@ -136,7 +136,7 @@ final class WorkRelay implements QueueDispatch.Session {
         WorkRequest.Settle.Builder settle = WorkRequest.Settle.newBuilder().setId(id);
         wanted.forEach(one -> settle.addSettlements(settlement(one)));
         if (!send(WorkRequest.newBuilder().setSettle(settle)) && taken(id) != null) {
-            waiter.fail(FaultCodec.decode(outcomes.failed(broker, Status.UNAVAILABLE, null, false)));
+            waiter.fail(outcomes.broken(broker, Status.UNAVAILABLE.asException()));
         }
     }
 
@@ -198,13 +198,12 @@ final class WorkRelay implements QueueDispatch.Session {
 
         @Override
         public void onError(Throwable failure) {
-            ended(FaultCodec.decode(outcomes.failed(
-                    broker, Status.fromThrowable(failure), Status.trailersFromThrowable(failure), false)));
+            ended(outcomes.broken(broker, failure));
         }
 
         @Override
         public void onCompleted() {
-            ended(FaultCodec.decode(outcomes.failed(broker, Status.UNAVAILABLE, null, false)));
+            ended(outcomes.broken(broker, Status.UNAVAILABLE.asException()));
         }
     }
 

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.Leadership;
@@ -51,7 +52,7 @@ public record ClassicGroups(
      *
      * @param members as stored; their generation is not below any owner epoch of the group's positions
      */
-    public record Opened(Shard home, long term, UUID id, String name, MembersRow.Stored members) {
+    public record Opened(Shard home, long term, UUID id, QualifiedName name, MembersRow.Stored members) {
         /** Whether this broker still leads the home shard in the same term. */
         public boolean isLed() {
             Leadership now = home.leadership();
@@ -60,7 +61,7 @@ public record ClassicGroups(
 
         /** Whether the group was not deleted, and had no native members since. */
         public boolean isCurrent() {
-            Group now = home.groups().get(name);
+            Group now = home.groups().get(name.key());
             return now != null
                     && now.id().equals(id)
                     && now.state() == Group.State.LIVE
@@ -68,7 +69,7 @@ public record ClassicGroups(
         }
 
         private boolean isDeleted() {
-            Group now = home.groups().get(name);
+            Group now = home.groups().get(name.key());
             return now == null || !now.id().equals(id) || now.state() == Group.State.DELETING;
         }
     }
@@ -79,7 +80,7 @@ public record ClassicGroups(
      * @throws io.millrace.error.FaultException INVALID_GROUP_NAME, NOT_AUTHORIZED
      */
     public void check(Caller caller, Operation operation, String name) {
-        groups.check(name);
+        groups.check(caller.qualify(name));
         caller.require(operation, Resource.group(name));
     }
 
@@ -96,23 +97,23 @@ public record ClassicGroups(
      * @throws io.millrace.error.FaultException NOT_LEADER, SHARD_UNAVAILABLE, GROUP_NOT_READY,
      *     GROUP_HAS_MEMBERS: of the native protocol
      */
-    public @Nullable Opened open(String name, boolean create, long deadlineNanos) {
+    public @Nullable Opened open(QualifiedName name, boolean create, long deadlineNanos) {
         Shard home = partitions.shard(partitions.home(name));
         long term = home.leadership().term();
-        Group group = home.groups().get(name);
+        Group group = home.groups().get(name.key());
         if (group == null) {
             if (!create) {
                 return null;
             }
             CommandResult result = commands.here(
                     home.id(),
-                    new ShardCommand.CreateGroup(name, new UUID(random.nextLong(), random.nextLong())),
-                    "group/" + name,
+                    new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong())),
+                    "group/" + name.name(),
                     deadlineNanos);
-            group = ((CommandResult.GroupCreated) accepted(result, "group/" + name)).group();
+            group = ((CommandResult.GroupCreated) accepted(result, "group/" + name.name())).group();
         }
         if (group.state() != Group.State.LIVE) {
-            throw Fault.of(ErrorCode.GROUP_NOT_READY, "group/" + name, "The group is being deleted. Try again.")
+            throw Fault.of(ErrorCode.GROUP_NOT_READY, "group/" + name.name(), "The group is being deleted. Try again.")
                     .asException();
         }
         MembersRow.Stored members =
@@ -128,7 +129,7 @@ public record ClassicGroups(
     private MembersRow.Stored convert(Shard home, Group group, long deadlineNanos) {
         refuseNativeMembers(home, group, deadlineNanos);
         int generation = (int) Math.min(Integer.MAX_VALUE, highestEpoch(group.id(), deadlineNanos));
-        String resource = "group/" + group.name();
+        String resource = "group/" + QualifiedName.ofKey(group.name()).name();
         var unused = accepted(
                 Waiting.await(
                         home.putMembers(group.id(), generation, 0, ByteBuffer.allocate(0), deadlineNanos),
@@ -140,7 +141,7 @@ public record ClassicGroups(
     }
 
     private void refuseNativeMembers(Shard home, Group group, long deadlineNanos) {
-        String resource = "group/" + group.name();
+        String resource = "group/" + QualifiedName.ofKey(group.name()).name();
         var view = Waiting.await(coordinator.view(group.id()), resource, deadlineNanos, nanos);
         if ((view != null && !view.members().isEmpty())
                 || home.groups().owners(group.id()).stream().anyMatch(one -> one.owner() != null)) {
@@ -174,15 +175,15 @@ public record ClassicGroups(
     }
 
     /** Returns the names of the groups with members in a shard that this broker leads. */
-    public List<String> withMembers(int shard) {
+    public List<QualifiedName> withMembers(int shard) {
         Shard home = partitions.shard(shard);
-        List<String> names = new ArrayList<>();
+        List<QualifiedName> names = new ArrayList<>();
         for (Group group : home.groups().all()) {
             MembersRow.Stored members = group.kind() == Group.Kind.CLASSIC && group.state() == Group.State.LIVE
                     ? home.groups().members(group.id())
                     : null;
             if (members != null && members.count() > 0) {
-                names.add(group.name());
+                names.add(QualifiedName.ofKey(group.name()));
             }
         }
         return names;
@@ -215,7 +216,7 @@ public record ClassicGroups(
     }
 
     private void execute(Opened group, int shard, ShardCommand command, long deadlineNanos) {
-        String resource = "group/" + group.name();
+        String resource = "group/" + group.name().name();
         var unused = accepted(commands.execute(shard, command, resource, deadlineNanos), resource);
     }
 
@@ -238,7 +239,8 @@ public record ClassicGroups(
     public List<PositionStanding> positions(
             Caller caller, String name, Collection<Integer> shards, long deadlineNanos) {
         check(caller, Operation.DESCRIBE, name);
-        Group group = partitions.shard(partitions.home(name)).groups().get(name);
+        QualifiedName qualified = caller.qualify(name);
+        Group group = partitions.shard(partitions.home(qualified)).groups().get(qualified.key());
         return group == null ? List.of() : positions(group.id(), shards, deadlineNanos);
     }
 

@@ -7,6 +7,7 @@ import io.millrace.broker.group.state.GroupView.SeatView;
 import io.millrace.broker.group.state.MemberFacts;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.AssignedTopic;
 import io.millrace.internal.v1.GroupMember;
 import io.millrace.internal.v1.GroupMembers;
@@ -25,7 +26,7 @@ final class ClassicView {
     private ClassicView() {}
 
     /** @param heard the nanoseconds since each member was heard, by its id */
-    static GroupView of(MembersRow.Stored stored, Map<String, Long> heard, ClusterImage image) {
+    static GroupView of(Namespace namespace, MembersRow.Stored stored, Map<String, Long> heard, ClusterImage image) {
         GroupMembers members;
         try {
             members = GroupMembers.parseFrom(stored.members());
@@ -38,7 +39,7 @@ final class ClassicView {
             UUID id = id(one.getId());
             int before = seats.size();
             for (AssignedTopic assigned : one.getTopicsList()) {
-                Topic topic = image.topic(assigned.getName());
+                Topic topic = image.topic(namespace.qualify(assigned.getName()));
                 if (topic != null) {
                     assigned.getPartitionsList()
                             .forEach(number -> seats.add(seat(topic, number, stored.generation(), id)));

@@ -74,7 +74,7 @@ public record GroupAdmin(
             boolean dryRun,
             long deadlineNanos) {
         caller.require(Operation.READ, Resource.group(name));
-        HomeGroup known = groups.get(name);
+        HomeGroup known = groups.get(caller.qualify(name));
         PositionOrder.Kind kind = dryRun ? PositionOrder.Kind.PLAN_RESET : PositionOrder.Kind.RESET;
         Map<Integer, List<PositionOrder>> orders = new TreeMap<>();
         ClusterImage image = partitions.image();
@@ -130,7 +130,7 @@ public record GroupAdmin(
     /** Pauses or resumes partitions, and returns how many partitions of the group are paused now. */
     public int pause(Caller caller, String name, Selection selection, boolean paused, long deadlineNanos) {
         caller.require(Operation.ALTER, Resource.group(name));
-        HomeGroup known = groups.get(name);
+        HomeGroup known = groups.get(caller.qualify(name));
         List<PartitionId> selected = selected(caller, known, selection, deadlineNanos);
         for (int from = 0; from < selected.size(); from += PARTITIONS_AT_ONCE) {
             List<PartitionId> some = selected.subList(from, Math.min(selected.size(), from + PARTITIONS_AT_ONCE));
@@ -159,7 +159,7 @@ public record GroupAdmin(
      */
     public void delete(Caller caller, String name, boolean force, long deadlineNanos) {
         caller.require(Operation.DELETE, Resource.group(name));
-        HomeGroup known = groups.get(name);
+        HomeGroup known = groups.get(caller.qualify(name));
         GroupView view = look.view(known, deadlineNanos);
         if (!force && view != null && !view.members().isEmpty()) {
             throw Fault.of(
@@ -182,7 +182,7 @@ public record GroupAdmin(
             }
         }
         change(known, new ShardCommand.DropGroup(id), deadlineNanos);
-        LOG.info("Group {} is gone, id {}", known.group().name(), id);
+        LOG.info("Group {} is gone, id {}", known.name(), id);
     }
 
     /**
@@ -195,7 +195,7 @@ public record GroupAdmin(
                 try {
                     finishDeletion(known, nanos.getAsLong() + timeoutNanos);
                 } catch (FaultException e) {
-                    LOG.warn("Group {} is not deleted yet: {}", known.group().name(), e.getMessage());
+                    LOG.warn("Group {} is not deleted yet: {}", known.name(), e.getMessage());
                 }
             }
         }

@@ -8,10 +8,12 @@ import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.Held;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -140,13 +142,14 @@ public final class GroupCoordinator {
     public Member join(Caller caller, Joining joining, MemberLine line, long deadlineNanos) {
         caller.require(Operation.READ, Resource.group(joining.group()));
         joining.facts().topics().forEach(topic -> caller.requireTopic(Operation.READ, topic));
-        check(joining);
-        Shard home = partitions.shard(partitions.home(joining.group()));
-        Group group = group(home, joining.group(), deadlineNanos);
+        QualifiedName name = caller.qualify(joining.group());
+        check(name, joining);
+        Shard home = partitions.shard(partitions.home(name));
+        Group group = group(home, name, deadlineNanos);
         if (ShardCommands.hasClassicMembers(home, group)) {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
-                            "group/" + group.name(),
+                            "group/" + name.name(),
                             "The group has members that use Kafka's protocol. Stop them, or use another name.")
                     .asException();
         }
@@ -170,13 +173,13 @@ public final class GroupCoordinator {
         try {
             return group.equals(home.groups().get(group.name())) ? live(home, group) : null;
         } catch (FaultException e) {
-            LOG.debug("Group {} is not coordinated here: {}", group.name(), e.getMessage());
+            LOG.debug("Group {} is not coordinated here: {}", QualifiedName.ofKey(group.name()), e.getMessage());
             return null;
         }
     }
 
-    private static void check(Joining joining) {
-        Fault fault = TopicName.groupFault(joining.group());
+    private static void check(QualifiedName group, Joining joining) {
+        Fault fault = TopicName.groupFault(group);
         for (String topic : joining.facts().topics()) {
             fault = fault == null ? TopicName.fault(topic) : fault;
         }
@@ -185,13 +188,13 @@ public final class GroupCoordinator {
         }
     }
 
-    private Group group(Shard home, String name, long deadlineNanos) {
-        Group known = home.groups().get(name);
+    private Group group(Shard home, QualifiedName name, long deadlineNanos) {
+        Group known = home.groups().get(name.key());
         if (known != null && known.state() == Group.State.LIVE) {
             return known;
         }
-        ShardCommand create = new ShardCommand.CreateGroup(name, new UUID(random.nextLong(), random.nextLong()));
-        String resource = "group/" + name;
+        ShardCommand create = new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong()));
+        String resource = "group/" + name.name();
         CommandResult result = commands.here(partitions.home(name), create, resource, deadlineNanos);
         if (result instanceof CommandResult.GroupCreated created) {
             return created.group();
@@ -221,10 +224,11 @@ public final class GroupCoordinator {
         if (added.isEmpty()) {
             return;
         }
-        ClusterImage image = partitions.currentImage("group/" + group.name());
+        ClusterImage image = partitions.currentImage("group/" + joining.group());
+        Namespace namespace = QualifiedName.ofKey(group.name()).namespace();
         List<Subscription> subscriptions = new ArrayList<>();
         for (String name : added) {
-            Topic topic = image.topic(name);
+            Topic topic = image.topic(namespace.qualify(name));
             Topic there = topic == null || topic.state() == Topic.State.DELETING ? null : topic;
             subscriptions.add(new Subscription(
                     name,
@@ -238,7 +242,7 @@ public final class GroupCoordinator {
             execute(
                     home,
                     new ShardCommand.Subscribe(group.id(), subscriptions.subList(from, to)),
-                    group.name(),
+                    joining.group(),
                     deadlineNanos);
         }
     }

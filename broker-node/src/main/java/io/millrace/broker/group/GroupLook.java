@@ -57,11 +57,12 @@ public record GroupLook(
         }
     }
 
-    /** Returns all groups that this broker coordinates, sorted by name. */
+    /** Returns the groups of the caller's namespace that this broker coordinates, sorted by name. */
     public List<GroupSummary> ledHere(Caller caller, long deadlineNanos) {
         return groups.all().stream()
+                .filter(known -> known.name().namespace().equals(caller.namespace()))
                 .filter(known -> caller.may(
-                        Operation.DESCRIBE, Resource.group(known.group().name())))
+                        Operation.DESCRIBE, Resource.group(known.name().name())))
                 .map(known -> summary(known, owners(known), view(known, deadlineNanos)))
                 .sorted(Comparator.comparing(GroupSummary::name))
                 .toList();
@@ -79,7 +80,9 @@ public record GroupLook(
                 ? known.home().groups().members(known.id())
                 : null;
         if (classic != null) {
-            return classic.count() == 0 ? null : ClassicView.of(classic, heard, partitions.image());
+            return classic.count() == 0
+                    ? null
+                    : ClassicView.of(known.name().namespace(), classic, heard, partitions.image());
         }
         return Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos);
     }
@@ -95,7 +98,7 @@ public record GroupLook(
                         ? GroupSummary.State.EMPTY
                         : view.isHandingOver() ? GroupSummary.State.HANDING_OVER : GroupSummary.State.STABLE;
         return new GroupSummary(
-                known.group().name(),
+                known.name().name(),
                 known.id(),
                 state,
                 view == null ? 0 : view.members().size(),
@@ -109,9 +112,9 @@ public record GroupLook(
 
     public Description describe(Caller caller, String name, long deadlineNanos) {
         caller.require(Operation.DESCRIBE, Resource.group(name));
-        HomeGroup known = groups.get(name);
+        HomeGroup known = groups.get(caller.qualify(name));
         Map<String, Long> heardNanosAgo = known.group().kind() == Group.Kind.CLASSIC
-                ? Waiting.await(heard.of(name), known.resource(), deadlineNanos, nanos)
+                ? Waiting.await(heard.of(known.name()), known.resource(), deadlineNanos, nanos)
                 : Map.of();
         GroupView view = view(known, heardNanosAgo, deadlineNanos);
         List<Ownership> owners = owners(known);
@@ -167,7 +170,7 @@ public record GroupLook(
             }
         });
         for (Subscription one : known.home().groups().subscriptions(known.id())) {
-            Topic topic = partitions.image().topic(one.topic());
+            Topic topic = partitions.image().topic(known.name().namespace().qualify(one.topic()));
             if (topic != null) {
                 addMissing(standings, topic, silent);
             }

@@ -2,6 +2,7 @@ package io.millrace.broker.group;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.FaultException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,18 +35,19 @@ public final class GroupWatch {
      *
      * @param millis age of the oldest record that the group has not committed; 0: nothing is left to read
      */
-    public record TopicLag(String group, String topic, long records, long bytes, long millis) {}
+    public record TopicLag(QualifiedName group, String topic, long records, long bytes, long millis) {}
 
-    private record Seat(String group, String topic, int partition) {}
+    private record Seat(QualifiedName group, String topic, int partition) {}
 
     /** Checks all groups. Requests the positions from the leaders of all partitions; blocks for up to the deadline. */
     public List<TopicLag> look(long deadlineNanos) {
         List<TopicLag> all = new ArrayList<>();
         Map<Seat, Integer> idleNow = new HashMap<>();
-        for (GroupSummary group : groups.ledHere(Caller.BROKER, deadlineNanos)) {
+        for (HomeGroups.HomeGroup group : groups.groups().all()) {
             try {
                 Map<String, PositionStanding.Lag> byTopic = new HashMap<>();
-                GroupLook.Description seen = groups.describe(Caller.BROKER, group.name(), deadlineNanos);
+                GroupLook.Description seen = groups.describe(
+                        Caller.BROKER.in(group.name().namespace()), group.name().name(), deadlineNanos);
                 Explainer explainer = groups.explainer(seen);
                 for (GroupPartition partition : seen.partitions()) {
                     Explanation why = explainer.why(partition);

@@ -1,8 +1,9 @@
 package io.millrace.broker.group;
 
 import io.millrace.broker.metadata.image.ShardEntry;
-import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.shard.Shard;
@@ -19,8 +20,12 @@ record HomeGroups(Partitions partitions) {
             return group.id();
         }
 
+        QualifiedName name() {
+            return QualifiedName.ofKey(group.name());
+        }
+
         String resource() {
-            return "group/" + group.name();
+            return "group/" + name().name();
         }
     }
 
@@ -28,19 +33,19 @@ record HomeGroups(Partitions partitions) {
      * Returns a group by its name. Faults: INVALID_GROUP_NAME, UNKNOWN_GROUP, NOT_LEADER with the leader,
      * SHARD_UNAVAILABLE.
      */
-    HomeGroup get(String name) {
+    HomeGroup get(QualifiedName name) {
         check(name);
         Shard home = partitions.shard(partitions.home(name));
-        Group group = home.groups().get(name);
+        Group group = home.groups().get(name.key());
         if (group == null) {
-            throw Fault.of(ErrorCode.UNKNOWN_GROUP, "group/" + name, "There is no such group. List the groups.")
+            throw Fault.of(ErrorCode.UNKNOWN_GROUP, "group/" + name.name(), "There is no such group. List the groups.")
                     .asException();
         }
         return new HomeGroup(home, group);
     }
 
     /** Throws INVALID_GROUP_NAME if no group can have the name. */
-    void check(String name) {
+    void check(QualifiedName name) {
         Fault fault = TopicName.groupFault(name);
         if (fault != null) {
             throw fault.asException();

@@ -1,5 +1,6 @@
 package io.millrace.broker.group;
 
+import io.millrace.broker.name.QualifiedName;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -9,15 +10,15 @@ import java.util.function.Function;
  * safe.
  */
 public final class LastHeard {
-    private volatile Function<String, CompletableFuture<Map<String, Long>>> source =
+    private volatile Function<QualifiedName, CompletableFuture<Map<String, Long>>> source =
             group -> CompletableFuture.completedFuture(Map.of());
 
     /** @param newSource returns for the name of a group the nanoseconds since each member was heard, by member id */
-    public void from(Function<String, CompletableFuture<Map<String, Long>>> newSource) {
+    public void from(Function<QualifiedName, CompletableFuture<Map<String, Long>>> newSource) {
         source = newSource;
     }
 
-    CompletableFuture<Map<String, Long>> of(String group) {
+    CompletableFuture<Map<String, Long>> of(QualifiedName group) {
         return source.apply(group);
     }
 }

@@ -97,8 +97,7 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
     }
 
     private Place place(PositionOrder order) {
-        return partitions.place(
-                Caller.BROKER, order.partition().topic(), "", order.partition().number());
+        return partitions.place(order.partition());
     }
 
     private Supplier<PositionStanding> open(UUID group, PositionOrder order, long deadlineNanos) {

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
@@ -143,7 +144,7 @@ final class LiveGroup {
         isCheckingRights = false;
         Map.copyOf(lines).forEach((stream, line) -> {
             if (!line.isAllowed()) {
-                LOG.info("A member leaves group {}: its user may not read in it any more", group.name());
+                LOG.info("A member leaves group {}: its user may not read in it any more", qualifiedName());
                 on(new GroupEvent.Left(stream));
             }
         });
@@ -215,7 +216,7 @@ final class LiveGroup {
             return;
         }
         // A group that is being deleted refuses; the deletion also ends this object.
-        LOG.debug("Owners of group {} are not committed: {}", group.name(), failure == null ? result : failure);
+        LOG.debug("Owners of group {} are not committed: {}", qualifiedName(), failure == null ? result : failure);
         on(new GroupEvent.Lost(proposal));
     }
 
@@ -325,6 +326,10 @@ final class LiveGroup {
         }
     }
 
+    private QualifiedName qualifiedName() {
+        return QualifiedName.ofKey(group.name());
+    }
+
     private static boolean isGone(ClusterImage image, UUID id) {
         Topic topic = image.topic(id);
         return topic == null || topic.state() == Topic.State.DELETING;
@@ -335,7 +340,7 @@ final class LiveGroup {
         Map<Integer, List<PositionOrder>> orders = new TreeMap<>();
         Map<String, Subscription> subscriptions = new HashMap<>();
         for (String name : state.topics()) {
-            Topic topic = image.topic(name);
+            Topic topic = image.topic(qualifiedName().namespace().qualify(name));
             if (topic == null || topic.state() != Topic.State.LIVE) {
                 continue;
             }
@@ -376,7 +381,7 @@ final class LiveGroup {
         } else {
             LOG.info(
                     "Group {} has positions on {} of {} new partitions; the others follow",
-                    group.name(),
+                    qualifiedName(),
                     now.size(),
                     wanted);
             var unused = thread.after(LOOK_AGAIN_NANOS, this::refresh);

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -62,7 +63,9 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
         caller.require(Operation.READ, Resource.group(groupName));
         parts.forEach(part -> caller.requireTopic(Operation.READ, part.topic()));
         boolean isMember = !parts.isEmpty() && parts.stream().allMatch(part -> part.ownerEpoch() != 0);
-        UUID group = isMember ? groups.id(groupName, deadlineNanos) : groups.withoutMembers(groupName, deadlineNanos);
+        UUID group = isMember
+                ? groups.id(caller.qualify(groupName), deadlineNanos)
+                : groups.withoutMembers(caller.qualify(groupName), deadlineNanos);
         List<Supplier<CommandResult>> initialised = new ArrayList<>();
         for (ClaimPart part : parts) {
             if (part.ownerEpoch() == 0) {
@@ -90,7 +93,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
         for (int i = 0; i < parts.size(); i++) {
             ClaimPart part = parts.get(i);
             answers.add(answer(
-                    groupName,
+                    caller.qualify(groupName),
                     claimed.get(i),
                     part.topic(),
                     part.partition(),
@@ -134,7 +137,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
             Caller caller, String groupName, List<CommitPart> parts, long deadlineNanos) {
         caller.require(Operation.READ, Resource.group(groupName));
         parts.forEach(part -> caller.requireTopic(Operation.READ, part.topic()));
-        UUID group = groups.id(groupName, deadlineNanos);
+        UUID group = groups.id(caller.qualify(groupName), deadlineNanos);
         List<Supplier<CommandResult>> committed = new ArrayList<>();
         for (CommitPart part : parts) {
             committed.add(attempt(deadlineNanos, () -> {
@@ -156,7 +159,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
         for (int i = 0; i < parts.size(); i++) {
             CommitPart part = parts.get(i);
             answers.add(answer(
-                    groupName,
+                    caller.qualify(groupName),
                     committed.get(i),
                     part.topic(),
                     part.partition(),
@@ -170,7 +173,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
             Caller caller, String groupName, String topicName, List<Integer> numbers, long deadlineNanos) {
         caller.require(Operation.DESCRIBE, Resource.group(groupName));
         caller.requireTopic(Operation.DESCRIBE, topicName);
-        UUID group = groups.id(groupName, deadlineNanos);
+        UUID group = groups.id(caller.qualify(groupName), deadlineNanos);
         List<Answer<Standing>> answers = new ArrayList<>();
         Topic topic = partitions.topic(caller, topicName);
         for (int number : partitions.numbers(topic, numbers)) {
@@ -178,7 +181,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
                 Place place = partitions.place(topic, number);
                 Position position = place.shard().groups().position(place.id(), group);
                 if (position == null) {
-                    groups.forget(groupName);
+                    groups.forget(caller.qualify(groupName));
                 }
                 answers.add(
                         position == null
@@ -227,7 +230,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
     }
 
     private <T> Answer<T> answer(
-            String group,
+            QualifiedName group,
             Supplier<CommandResult> result,
             String topic,
             int partition,

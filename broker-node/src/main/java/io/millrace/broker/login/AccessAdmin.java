@@ -15,6 +15,7 @@ import io.millrace.broker.access.Token;
 import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.security.SecureRandom;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,7 +70,8 @@ public final class AccessAdmin {
             @Nullable Boolean isAdministrator,
             Collection<String> addRoles,
             Collection<String> removeRoles,
-            @Nullable Long certificatesSinceMillis) {}
+            @Nullable Long certificatesSinceMillis,
+            @Nullable Namespace namespace) {}
 
     /** Returns the id of the cluster. */
     public UUID cluster() {
@@ -79,7 +82,11 @@ public final class AccessAdmin {
         return metadata.image().access();
     }
 
-    /** @param password empty: the user has tokens only */
+    /**
+     * Creates a user of the caller's namespace.
+     *
+     * @param password empty: the user has tokens only
+     */
     public User createUser(
             Caller caller,
             String name,
@@ -93,7 +100,9 @@ public final class AccessAdmin {
                 method,
                 Set.copyOf(roles),
                 isAdministrator,
-                password.isEmpty() ? List.of() : verifiers(name, password));
+                password.isEmpty() ? List.of() : verifiers(name, password),
+                0,
+                caller.namespace());
         metadata.putUser(user, null);
         return user;
     }
@@ -103,6 +112,7 @@ public final class AccessAdmin {
         boolean isOwnPassword = name.equals(caller.user())
                 && change.isAdministrator() == null
                 && change.certificatesSinceMillis() == null
+                && change.namespace() == null
                 && change.addRoles().isEmpty()
                 && change.removeRoles().isEmpty();
         check(caller, Operation.ALTER, "user/" + name, isOwnPassword);
@@ -123,7 +133,8 @@ public final class AccessAdmin {
                 roles,
                 isAdministrator == null ? known.isAdministrator() : isAdministrator,
                 verifiers,
-                since == null ? known.certificatesSinceMillis() : since);
+                since == null ? known.certificatesSinceMillis() : since,
+                Objects.requireNonNullElse(change.namespace(), known.namespace()));
         metadata.putUser(next, known);
         return next;
     }
@@ -200,9 +211,17 @@ public final class AccessAdmin {
                 .toList();
     }
 
+    /** Needs the right to alter the cluster, or the namespaces of all these rules. */
     public void changeRules(Caller caller, Collection<Rule> added, Collection<Rule> removed) {
         requireSecured(caller);
-        caller.require(Operation.ALTER, Resource.CLUSTER);
+        List<Resource> scopes = Stream.concat(added.stream(), removed.stream())
+                .map(AccessAdmin::scope)
+                .distinct()
+                .toList();
+        if (scopes.isEmpty()) {
+            require(caller, Operation.ALTER, Resource.namespace(caller.namespace()));
+        }
+        scopes.forEach(scope -> require(caller, Operation.ALTER, scope));
         if (!added.isEmpty()) {
             metadata.putRules(added);
         }
@@ -211,20 +230,36 @@ public final class AccessAdmin {
         }
     }
 
+    /** Returns the rules of the namespaces that the caller may describe; all rules if it may describe the cluster. */
     public List<Rule> rules(Caller caller) {
         requireSecured(caller);
-        caller.require(Operation.DESCRIBE, Resource.CLUSTER);
-        return List.copyOf(image().storedRules());
+        require(caller, Operation.DESCRIBE, Resource.namespace(caller.namespace()));
+        boolean seesAll = caller.may(Operation.DESCRIBE, Resource.CLUSTER);
+        return image().storedRules().stream()
+                .filter(rule -> seesAll || caller.may(Operation.DESCRIBE, scope(rule)))
+                .toList();
+    }
+
+    /** Returns what a rule belongs to: the cluster, or a namespace. */
+    private static Resource scope(Rule rule) {
+        return rule.kind() == Resource.Kind.CLUSTER ? Resource.CLUSTER : Resource.namespace(rule.namespace());
+    }
+
+    /** Checks a right on the rules of a scope. The right on the cluster covers all scopes. */
+    private static void require(Caller caller, Operation operation, Resource scope) {
+        caller.require(operation, caller.may(operation, scope) ? scope : Resource.CLUSTER);
     }
 
     /** Returns what a user may do, and the rule that decides. Rules for one address do not count. */
     public Rules.Decision explain(Caller caller, String user, Operation operation, Resource resource) {
         Access access = requireSecured(caller);
         if (!user.equals(caller.user())) {
-            caller.require(Operation.DESCRIBE, Resource.CLUSTER);
+            boolean isWithin = resource.kind() != Resource.Kind.CLUSTER && resource.kind() != Resource.Kind.NAMESPACE;
+            require(caller, Operation.DESCRIBE, isWithin ? Resource.namespace(caller.namespace()) : resource);
         }
-        return access.decide(
-                new Caller(known(user).name(), "", new Login(new Credential.Checked()), access), operation, resource);
+        Caller asked =
+                new Caller(known(user).name(), "", new Login(new Credential.Checked()), caller.namespace(), access);
+        return asked.mayEnter() ? access.decide(asked, operation, resource) : Rules.Decision.NONE;
     }
 
     private User known(String name) {

@@ -7,6 +7,7 @@ import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.name.Namespace;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -37,7 +38,8 @@ public final class AuditLog implements Audit {
     @GuardedBy("this")
     private final Map<Event, Repeats> recent = new LinkedHashMap<>();
 
-    private record Event(String user, String address, String action, String resource, String outcome) {
+    private record Event(
+            String user, String address, String action, Namespace namespace, String resource, String outcome) {
         Event {
             user = cut(user);
             resource = cut(resource);
@@ -70,16 +72,21 @@ public final class AuditLog implements Audit {
     @Override
     public void decided(Caller caller, Operation operation, Resource resource, boolean isAllowed) {
         write(new Event(
-                caller.user(), caller.address(), operation.name(), resource.path(), isAllowed ? "allowed" : "refused"));
+                caller.user(),
+                caller.address(),
+                operation.name(),
+                caller.namespace(),
+                resource.path(),
+                isAllowed ? "allowed" : "refused"));
     }
 
     void login(String user, String address, boolean isRight) {
-        write(new Event(user, address, "LOGIN", "user/" + user, isRight ? "allowed" : "refused"));
+        write(new Event(user, address, "LOGIN", Namespace.DEFAULT, "user/" + user, isRight ? "allowed" : "refused"));
     }
 
     /** Records a client without a valid login, which is served only until the broker requires one. */
     void missing(String address) {
-        write(new Event("", address, "LOGIN", "", "missing"));
+        write(new Event("", address, "LOGIN", Namespace.DEFAULT, "", "missing"));
     }
 
     private void write(Event event) {
@@ -147,6 +154,9 @@ public final class AuditLog implements Audit {
             out.writeStringField("user", event.user());
             out.writeStringField("address", event.address());
             out.writeStringField("action", event.action());
+            if (!event.namespace().isDefault()) {
+                out.writeStringField("namespace", event.namespace().name());
+            }
             out.writeStringField("resource", event.resource());
             out.writeStringField("outcome", event.outcome());
             if (repeats > 0) {

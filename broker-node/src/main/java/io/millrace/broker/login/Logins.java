@@ -12,6 +12,7 @@ import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.Security;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -183,9 +184,11 @@ public final class Logins {
         return checked(certificate.user(), host, credential);
     }
 
-    /** Returns the caller of a client whose user another part of the cluster has checked. */
+    /** Returns the caller of a client whose user another part of the cluster has checked, in the namespace of that user. */
     public Caller checked(String user, String host, Credential credential) {
-        return new Caller(user, host, new Login(credential), access);
+        User known = access.image().get().user(user);
+        return new Caller(
+                user, host, new Login(credential), known == null ? Namespace.DEFAULT : known.namespace(), access);
     }
 
     /** Records that a client claims to be a broker, and returns the fault for it. */

@@ -36,7 +36,7 @@ public record ScramUsers(MetadataShard metadata) {
     }
 
     /**
-     * Sets and removes verifiers, in one step. Creates the user if it does not exist.
+     * Sets and removes verifiers, in one step. Creates the user in the caller's namespace if it does not exist.
      *
      * @param changes null removes the verifier of a mechanism
      * @return false: there is no verifier to be removed
@@ -62,14 +62,15 @@ public record ScramUsers(MetadataShard metadata) {
         }
         metadata.putUser(
                 known == null
-                        ? new User(name, User.Method.PASSWORD, Set.of(), false, next)
+                        ? new User(name, User.Method.PASSWORD, Set.of(), false, next, 0, caller.namespace())
                         : new User(
                                 name,
                                 known.method(),
                                 known.roles(),
                                 known.isAdministrator(),
                                 next,
-                                known.certificatesSinceMillis()),
+                                known.certificatesSinceMillis(),
+                                known.namespace()),
                 known);
         return true;
     }

@@ -2,6 +2,8 @@ package io.millrace.broker.ops;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,9 +38,17 @@ public final class History {
      * The name of a series.
      *
      * @param figure with its unit, such as {@code group.lag.records}
-     * @param of a topic, group or queue; empty: the broker
+     * @param of a topic, group or queue; with an empty name: the broker
      */
-    public record Name(String figure, String of) {}
+    public record Name(String figure, QualifiedName of) {
+        public static Name ofBroker(String figure) {
+            return new Name(figure, Namespace.DEFAULT.qualify(""));
+        }
+
+        private boolean isIn(Namespace namespace) {
+            return of.name().isEmpty() || of.namespace().equals(namespace);
+        }
+    }
 
     /** @param values oldest first; NaN: not known */
     public record Series(Name name, double[] values) {}
@@ -81,12 +91,16 @@ public final class History {
         rings.values().removeIf(ring -> ring.lastSample <= sample - SAMPLES);
     }
 
-    /** @param samples number of samples, up to the newest; 0: all */
+    /**
+     * Returns series of the broker and of the caller's namespace.
+     *
+     * @param samples number of samples, up to the newest; 0: all
+     */
     public synchronized Look look(Caller caller, Predicate<Name> wanted, int samples) {
         int count = (int) Math.min(taken, samples <= 0 ? SAMPLES : Math.min(samples, SAMPLES));
         List<Series> found = new ArrayList<>();
         for (Map.Entry<Name, Ring> one : rings.entrySet()) {
-            if (wanted.test(one.getKey())) {
+            if (one.getKey().isIn(caller.namespace()) && wanted.test(one.getKey())) {
                 double[] values = new double[count];
                 for (int i = 0; i < count; i++) {
                     values[i] = one.getValue().values[(int) ((taken - count + i) % SAMPLES)];
@@ -95,7 +109,7 @@ public final class History {
             }
         }
         found.sort(Comparator.comparing((Series one) -> one.name().figure())
-                .thenComparing(one -> one.name().of()));
+                .thenComparing(one -> one.name().of().name()));
         return new Look(newestMillis, found);
     }
 }

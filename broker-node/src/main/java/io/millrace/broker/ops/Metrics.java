@@ -59,7 +59,6 @@ public final class Metrics implements AutoCloseable {
     /**
      * One value of a metric with labels.
      *
-     * @param labels the same keys for all values of a metric
      */
     public record Labelled(Map<String, String> labels, double value) {
         public Labelled {

@@ -147,6 +147,10 @@ public record Appends(
     private NewBatch checked(Received received) {
         Place place = received.place();
         ByteBuffer batch = received.batch();
+        if (place.topic().isLeftToLeader()) {
+            var unused =
+                    place.status(); // its fault is retriable, unlike that of the shard for a partition that it lacks
+        }
         Fault full = fullElsewhere(place);
         if (full == null) {
             full = space.refusal(place.resource(), batch.remaining());

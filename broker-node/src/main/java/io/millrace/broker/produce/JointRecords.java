@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.produce.PlainRecords.Placed;
 import io.millrace.broker.produce.PlainRecords.Plain;
 import io.millrace.error.ErrorCode;
@@ -64,7 +65,7 @@ public record JointRecords(
             batches.add(batch);
             received.add(new Appends.Received(place, batch.build(request.numbered()), expectedEnd));
         });
-        List<Appended> appended = stored(request, received, deadlineNanos);
+        List<Appended> appended = stored(caller.namespace(), request, received, deadlineNanos);
         Placed[] placed = new Placed[request.records().size()];
         for (int i = 0; i < batches.size(); i++) {
             batches.get(i).place(appended.get(i), placed);
@@ -72,16 +73,18 @@ public record JointRecords(
         return Arrays.asList(placed);
     }
 
-    private List<Appended> stored(JointRequest request, List<Appends.Received> received, long deadlineNanos) {
+    private List<Appended> stored(
+            Namespace namespace, JointRequest request, List<Appends.Received> received, long deadlineNanos) {
         List<Place> places = new ArrayList<>();
         received.forEach(batch -> places.add(batch.place()));
         List<PositionMove> moves = new ArrayList<>();
         for (JointRequest.Commit commit : request.positions()) {
-            Place place = partitions.placeToWrite(Caller.BROKER, null, commit.topic(), commit.partition());
+            Place place =
+                    partitions.placeToWrite(Caller.BROKER.in(namespace), null, commit.topic(), commit.partition());
             places.add(place);
             moves.add(new PositionMove(
                     place.id(),
-                    groups.id(request.group(), deadlineNanos),
+                    groups.id(namespace.qualify(request.group()), deadlineNanos),
                     commit.ownerEpoch(),
                     commit.from(),
                     commit.position(),
@@ -96,7 +99,7 @@ public record JointRecords(
                     nanos);
         } catch (FaultException e) {
             if (e.fault().code() == ErrorCode.POSITION_NOT_READY) {
-                groups.forget(request.group());
+                groups.forget(namespace.qualify(request.group()));
             }
             throw e;
         }

@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,11 @@ import org.jspecify.annotations.Nullable;
  * producer, builds batches, and waits until they are stored. Thread safe; blocks for up to the deadline.
  */
 public final class PlainRecords {
+    /** Maximum wait for the partition of a queue that was just created. */
+    private static final long CREATION_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
     private final Partitions partitions;
     private final Topics topics;
     private final Appends appends;
@@ -149,7 +156,18 @@ public final class PlainRecords {
             return Arrays.asList(placed);
         }
 
+        /** Waits for a partition that its leader is about to create, since these clients may not retry. */
+        private void awaitCreation(Place place) {
+            long end = nanos.getAsLong() + Math.min(CREATION_NANOS, deadlineNanos - nanos.getAsLong());
+            while (place.shard().partition(place.id()) == null && end - nanos.getAsLong() > 0) {
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        }
+
         private void send(Place place, List<Integer> indexes) {
+            if (topic.isLeftToLeader()) {
+                awaitCreation(place);
+            }
             PlainBatch batch = newBatch(place);
             for (int i = 0; i < indexes.size(); i++) {
                 int index = indexes.get(i);

@@ -1,6 +1,5 @@
 package io.millrace.broker.queue;
 
-import io.millrace.broker.access.Caller;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -16,6 +15,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
+import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -247,7 +247,7 @@ final class LiveQueue {
 
     private Fault elsewhere(int partition) {
         try {
-            Place place = partitions.place(Caller.BROKER, topic, "", partition);
+            Place place = partitions.place(new PartitionId(topic, partition));
             return Fault.of(ErrorCode.QUEUE_NOT_READY, place.resource(), "The partition has a new leader. Try again.");
         } catch (FaultException e) {
             return e.fault();

@@ -9,10 +9,11 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.ReadAheadBudget;
 import io.millrace.broker.queue.worker.Settled;
@@ -119,7 +120,7 @@ public final class QueueDispatch {
      */
     public Session join(Caller caller, String queue, UUID id, boolean isPolling, WorkerLine line) {
         caller.require(Operation.READ, Resource.queue(queue));
-        Topic topic = topic(partitions, queue);
+        Topic topic = topic(partitions, caller.qualify(queue));
         QueueEntry entry = entry(topic, queue);
         WorkerSession session = new WorkerSession(line);
         thread.run(() -> {
@@ -142,7 +143,7 @@ public final class QueueDispatch {
                 readers,
                 readAhead,
                 stalls::increment,
-                () -> listener.died(topic.id(), entry.name()),
+                () -> listener.died(topic.namespace().qualify(entry.name())),
                 idle -> live.remove(idle.id(), idle));
     }
 
@@ -160,7 +161,7 @@ public final class QueueDispatch {
      */
     public CompletableFuture<List<QueueReason.Standing>> explain(Caller caller, String queue, Numbers wanted) {
         caller.require(Operation.DESCRIBE, Resource.queue(queue));
-        Topic topic = topic(partitions, queue);
+        Topic topic = topic(partitions, caller.qualify(queue));
         QueueEntry entry = entry(topic, queue);
         CompletableFuture<List<QueueReason.Standing>> answer = new CompletableFuture<>();
         thread.run(() -> {
@@ -192,15 +193,16 @@ public final class QueueDispatch {
     }
 
     /** Returns the topic of a queue, from newer metadata if this broker does not know the queue yet. */
-    public static Topic topic(Partitions partitions, String queue) {
+    public static Topic topic(Partitions partitions, QualifiedName name) {
+        String queue = name.name();
         Fault fault = TopicName.queueFault(queue);
         if (fault != null) {
             throw fault.asException();
         }
-        Topic seen = partitions.image().queueTopic(queue);
+        Topic seen = partitions.image().queueTopic(name);
         Topic topic = seen != null
                 ? seen
-                : partitions.currentImage(QueueEntry.resource(queue)).queueTopic(queue);
+                : partitions.currentImage(QueueEntry.resource(queue)).queueTopic(name);
         if (topic == null) {
             throw Fault.of(
                             ErrorCode.UNKNOWN_QUEUE,

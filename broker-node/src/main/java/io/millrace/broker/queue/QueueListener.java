@@ -1,5 +1,6 @@
 package io.millrace.broker.queue;
 
+import io.millrace.broker.name.QualifiedName;
 import java.util.UUID;
 
 /**
@@ -10,14 +11,14 @@ public interface QueueListener {
     /** Ignores all events. */
     QueueListener NONE = new QueueListener() {
         @Override
-        public void died(UUID topic, String queue) {}
+        public void died(QualifiedName queue) {}
 
         @Override
         public void joined(UUID queue) {}
     };
 
     /** Messages are dead or have expired, and are kept. Also called when this broker begins to lead a queue. */
-    void died(UUID topic, String queue);
+    void died(QualifiedName queue);
 
     /** A worker has joined a queue. */
     void joined(UUID queue);

@@ -20,6 +20,7 @@ import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
 import io.millrace.broker.rpc.admin.EraseCalls;
+import io.millrace.broker.rpc.admin.NamespaceService;
 import io.millrace.broker.rpc.admin.VerifyCalls;
 import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.CallReset;
@@ -127,6 +128,7 @@ public final class GrpcServer {
         Gate gate = new Gate(errors, settings.brokerId());
         Callers callers = new Callers(
                 core.logins(),
+                core.namespaces(),
                 shown -> isMember(core.metadata().image().brokers().get(shown.broker()), shown),
                 errors,
                 core.unready(),
@@ -135,6 +137,15 @@ public final class GrpcServer {
         HealthStatusManager health = new HealthStatusManager();
         PositionService positions = new PositionService(
                 core.groups().positions(), core.partitions(), settings.forwarding(), errors, deadlines);
+        GroupService groups = new GroupService(
+                core.groups(),
+                core.partitions(),
+                settings.forwarding(),
+                new GroupWire(core.partitions(), settings.random()),
+                errors,
+                deadlines,
+                gate,
+                settings.wallClock());
         Arrivals arrivals = new Arrivals(
                 LONG_METHODS,
                 MESSAGE_PATIENCE,
@@ -205,15 +216,8 @@ public final class GrpcServer {
                                 settings.blocking(),
                                 settings.requestTimeout().toMillis())))
                 .addService(positions)
-                .addService(new GroupService(
-                        core.groups(),
-                        core.partitions(),
-                        settings.forwarding(),
-                        new GroupWire(core.partitions(), settings.random()),
-                        errors,
-                        deadlines,
-                        gate,
-                        settings.wallClock()))
+                .addService(groups)
+                .addService(new NamespaceService(core.namespaces(), groups::count, errors))
                 .addService(new QueueService(
                         core.queues(),
                         core.partitions(),

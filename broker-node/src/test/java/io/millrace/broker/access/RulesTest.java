@@ -2,6 +2,7 @@ package io.millrace.broker.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.name.Namespace;
 import io.millrace.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ final class RulesTest {
 
     private static boolean allows(List<Rule> rules, Operation operation, Resource resource) {
         return new Rules(rules)
-                .decide(Set.of("*", "user:ann"), ADDRESS, operation, resource)
+                .decide(Set.of("*", "user:ann"), ADDRESS, operation, Namespace.DEFAULT, resource)
                 .isAllowed();
     }
 
@@ -60,7 +61,8 @@ final class RulesTest {
                 new Rule(Rule.Effect.ALLOW, "*", "2001:DB8::7", Resource.Kind.TOPIC, "a", false, Operation.READ)));
 
         assertThat(List.of("2001:db8:0:0:0:0:0:7", "2001:db8:0:0:0:0:0:7%2", "2001:db8:0:0:0:0:0:8", ADDRESS, ""))
-                .map(address -> rules.decide(Set.of("*"), address, Operation.READ, Resource.topic("a"))
+                .map(address -> rules.decide(
+                                Set.of("*"), address, Operation.READ, Namespace.DEFAULT, Resource.topic("a"))
                         .isAllowed())
                 .containsExactly(true, true, false, false, false);
     }
@@ -103,7 +105,7 @@ final class RulesTest {
                         continue;
                     }
                     Resource resource = new Resource(kind, name);
-                    assertThat(compiled.decide(subjects, ADDRESS, operation, resource)
+                    assertThat(compiled.decide(subjects, ADDRESS, operation, Namespace.DEFAULT, resource)
                                     .isAllowed())
                             .as("%s %s with %s", operation, resource, rules)
                             .isEqualTo(naive(rules, subjects, operation, resource));
@@ -132,5 +134,29 @@ final class RulesTest {
 
     private static <T> T any(Random random, List<T> values) {
         return values.get(random.nextInt(values.size()));
+    }
+
+    @Test
+    void aRuleAppliesInItsNamespaceOnly() {
+        Namespace acme = new Namespace("acme");
+        Namespace other = new Namespace("other");
+        Rules rules = new Rules(List.of(
+                new Rule(Rule.Effect.ALLOW, "*", "*", Resource.Kind.TOPIC, "", true, Operation.WRITE),
+                new Rule(Rule.Effect.ALLOW, "*", "*", Resource.Kind.NAMESPACE, "acme", false, Operation.READ),
+                new Rule(Rule.Effect.DENY, "*", "*", acme, Resource.Kind.TOPIC, "secret", false, Operation.READ),
+                new Rule(Rule.Effect.ALLOW, "*", "*", other, Resource.Kind.TOPIC, "a", false, Operation.ALL),
+                new Rule(Rule.Effect.DENY, "*", "*", Resource.Kind.NAMESPACE, "other", false, Operation.WRITE)));
+        List<String> allowed = new ArrayList<>();
+        for (Namespace namespace : List.of(Namespace.DEFAULT, acme, other)) {
+            for (Operation operation : List.of(Operation.READ, Operation.WRITE)) {
+                for (Resource resource : List.of(Resource.topic("a"), Resource.topic("secret"), Resource.CLUSTER)) {
+                    if (rules.decide(Set.of("*"), ADDRESS, operation, namespace, resource)
+                            .isAllowed()) {
+                        allowed.add(operation + " " + namespace.qualify(resource.name()));
+                    }
+                }
+            }
+        }
+        assertThat(allowed).containsExactly("WRITE a", "WRITE secret", "READ acme/a", "READ other/a");
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.KeyRange;
@@ -15,6 +15,7 @@ import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.name.Namespace;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.replication.ShardConfig;
@@ -135,7 +136,17 @@ final class FetchSessionTest {
                 .map(range -> new Topic.Partition(range, List.of(), List.of(new Topic.Link(1, 0, 0))))
                 .toList();
         Topic topic = new Topic(
-                TOPIC, "", "t", Topic.State.LIVE, Placement.RANGES, 1, chains, Map.of(), Map.of(), List.of(), Map.of());
+                TOPIC,
+                Namespace.DEFAULT,
+                "t",
+                Topic.State.LIVE,
+                Placement.RANGES,
+                1,
+                chains,
+                Map.of(),
+                Map.of(),
+                List.of(),
+                Map.of());
         return new ClusterImage(
                 null,
                 1,
@@ -146,7 +157,7 @@ final class FetchSessionTest {
                 0,
                 Formats.FIRST,
                 AccessImage.EMPTY,
-                ExchangeSet.EMPTY);
+                NamespaceSet.ONLY_DEFAULT);
     }
 
     private static long deadline() {

@@ -7,7 +7,7 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.AccessImage;
-import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -112,7 +112,7 @@ final class AppendRelayTest {
                 0,
                 Formats.FIRST,
                 AccessImage.EMPTY,
-                ExchangeSet.EMPTY);
+                NamespaceSet.ONLY_DEFAULT);
         return new Partitions(() -> image, shard -> null, Routes.alone(1, shard -> null));
     }
 

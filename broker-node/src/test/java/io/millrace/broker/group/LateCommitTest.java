@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.name.Namespace;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.local.LocalReplicatedLog;
@@ -64,7 +65,8 @@ final class LateCommitTest {
                     new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(partition, 0, 0))),
                     "topic",
                     deadline);
-            ClassicGroups.Opened group = Objects.requireNonNull(groups.open("readers", true, deadline));
+            ClassicGroups.Opened group =
+                    Objects.requireNonNull(groups.open(Namespace.DEFAULT.qualify("readers"), true, deadline));
             List<StoredPosition> commit = List.of(new StoredPosition(partition, 0, -1, ""));
             groups.store(group, SHARD, 1, commit, deadline);
             assertThat(groups.positions(group.id(), List.of(SHARD), deadline)).hasSize(1);

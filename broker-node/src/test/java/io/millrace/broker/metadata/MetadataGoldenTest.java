@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.replica.MetadataCodec;
 import io.millrace.broker.metadata.replica.MetadataRows;
+import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.TakeProducerIds;
 import io.millrace.storage.Family;
@@ -40,7 +41,7 @@ final class MetadataGoldenTest {
                 0)));
         image = ClusterImageTest.changed(image.create(new ClusterImage.NewTopic(
                 new UUID(2, 3),
-                "",
+                Namespace.DEFAULT,
                 "flights",
                 3,
                 1,
@@ -112,7 +113,10 @@ final class MetadataGoldenTest {
     void aHomeSlotNeverMoves() {
         ClusterImage image = ClusterImageTest.formed(4);
         assertThat(List.of(
-                        image.homeShard("readers"), image.homeShard("a"), image.homeShard(""), image.homeShard("zz")))
+                        image.homeShard(Namespace.DEFAULT.qualify("readers")),
+                        image.homeShard(Namespace.DEFAULT.qualify("a")),
+                        image.homeShard(Namespace.DEFAULT.qualify("")),
+                        image.homeShard(Namespace.DEFAULT.qualify("zz"))))
                 .isEqualTo(List.of(SLOT_READERS, SLOT_A, SLOT_EMPTY, SLOT_ZZ));
     }
 

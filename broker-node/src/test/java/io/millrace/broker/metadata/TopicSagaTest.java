@@ -24,6 +24,7 @@ import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.topic.LedTopics;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
@@ -191,7 +192,7 @@ final class TopicSagaTest {
             var unused = changes.declare(
                             new NewTopic(
                                     new UUID(2, 2),
-                                    "",
+                                    Namespace.DEFAULT,
                                     "of-work",
                                     1,
                                     1,
@@ -256,7 +257,7 @@ final class TopicSagaTest {
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
             assertThat(next.topics.reconcile(TimeUnit.SECONDS.toNanos(3))).isZero();
-            Topic topic = next.metadata.image().topic("flights");
+            Topic topic = next.metadata.image().topic(Namespace.DEFAULT.qualify("flights"));
             if (topic == null) {
                 assertThat(next.shard.partitions()).isEmpty();
                 assertThat(next.create()).isNotNull();
@@ -283,7 +284,7 @@ final class TopicSagaTest {
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
             assertThat(next.topics.reconcile(TimeUnit.SECONDS.toNanos(3))).isZero();
-            Topic topic = Objects.requireNonNull(next.metadata.image().topic("flights"));
+            Topic topic = Objects.requireNonNull(next.metadata.image().topic(Namespace.DEFAULT.qualify("flights")));
             assertThat(topic.isGrowing()).isFalse();
             assertThat(topic.partitions()).hasSizeBetween(2, 5);
             assertThat(next.shard.partitions()).hasSameSizeAs(topic.partitions());
@@ -301,7 +302,7 @@ final class TopicSagaTest {
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
             next.complete();
-            Topic topic = next.metadata.image().queueTopic(QUEUE.name());
+            Topic topic = next.metadata.image().queueTopic(Namespace.DEFAULT.qualify(QUEUE.name()));
             assertThat(next.shard.partitions()).hasSize(topic == null ? 0 : 1);
             if (topic != null) {
                 assertThat(next.shard.queues().mark(new PartitionId(topic.id(), 0), QUEUE.id()))
@@ -327,7 +328,7 @@ final class TopicSagaTest {
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
             next.complete();
-            boolean isThere = next.metadata.image().queueTopic(QUEUE.name()) != null;
+            boolean isThere = next.metadata.image().queueTopic(Namespace.DEFAULT.qualify(QUEUE.name())) != null;
             assertThat(next.shard.partitions()).hasSize(isThere ? 1 : 0);
             assertThat(next.metadata.image().topics().size()).isEqualTo(isThere ? 1 : 0);
         }
@@ -360,7 +361,8 @@ final class TopicSagaTest {
                 next.topics.delete(Caller.BROKER, "flights", System.nanoTime() + LONG_NANOS);
                 assertThat(next.dataLogged.entries()).as("pieces").hasSizeGreaterThan(2);
             }
-            assertThat(next.metadata.image().topic("flights")).isNull();
+            assertThat(next.metadata.image().topic(Namespace.DEFAULT.qualify("flights")))
+                    .isNull();
             assertThat(next.shard.partitions()).isEmpty();
             assertThat(next.producerRows()).isZero();
         }
@@ -382,7 +384,7 @@ final class TopicSagaTest {
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
             assertThat(next.topics.reconcile(TimeUnit.SECONDS.toNanos(3))).isZero();
-            Topic topic = next.metadata.image().topic("flights");
+            Topic topic = next.metadata.image().topic(Namespace.DEFAULT.qualify("flights"));
             if (topic == null) {
                 assertThat(next.shard.partitions()).isEmpty();
             } else {

@@ -3,14 +3,15 @@ package io.millrace.broker.ops;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.ops.History.Name;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class HistoryTest {
-    private static final Name LAG = new Name("lag", "a");
-    private static final Name SIZE = new Name("size", "a");
+    private static final Name LAG = new Name("lag", Namespace.DEFAULT.qualify("a"));
+    private static final Name SIZE = new Name("size", Namespace.DEFAULT.qualify("a"));
 
     private final History history = new History();
 
@@ -50,7 +51,7 @@ class HistoryTest {
     void isBounded() {
         Map<Name, Double> many = new HashMap<>();
         for (int i = 0; i < History.MOST_SERIES + 10; i++) {
-            many.put(new Name("lag", Integer.toString(i)), 1.0);
+            many.put(new Name("lag", Namespace.DEFAULT.qualify(Integer.toString(i))), 1.0);
         }
         history.take(1, many);
         assertThat(history.look(Caller.BROKER, any -> true, 0).series()).hasSize(History.MOST_SERIES);

@@ -1,7 +1,7 @@
 package io.millrace.broker.placement;
 
 import io.millrace.broker.access.AccessImage;
-import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -39,7 +39,7 @@ final class Images {
                 0,
                 Formats.FIRST,
                 AccessImage.EMPTY,
-                ExchangeSet.EMPTY);
+                NamespaceSet.ONLY_DEFAULT);
     }
 
     static ClusterImage placed(ClusterImage image, Map<Integer, List<Integer>> changed) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.KeyRange;
@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
@@ -122,7 +123,7 @@ final class QueueRig implements AutoCloseable {
                 .toList();
         Topic topic = new Topic(
                 TOPIC,
-                "",
+                Namespace.DEFAULT,
                 "jobs",
                 Topic.State.LIVE,
                 Placement.RANGES,
@@ -142,7 +143,7 @@ final class QueueRig implements AutoCloseable {
                 0,
                 Formats.FIRST,
                 AccessImage.EMPTY,
-                ExchangeSet.EMPTY);
+                NamespaceSet.ONLY_DEFAULT);
     }
 
     private long nanos() {

@@ -12,6 +12,8 @@ import picocli.CommandLine.Command;
             "",
             "Examples:",
             "  millrace allow billing read topic 'orders-*'",
+            "  millrace allow billing write queue invoices --namespace acme",
+            "  millrace allow ci manage namespace acme",
             "  millrace allow role:ops manage cluster",
             "",
             "'millrace rules list' shows the rules, 'millrace why' the one that decides."

@@ -26,7 +26,10 @@ final class RuleParameters {
                     + " describe_configs, alter_configs, monitor.")
     private String action = "";
 
-    @Parameters(index = "2", paramLabel = "KIND", description = "topic, group, queue, transaction or cluster.")
+    @Parameters(
+            index = "2",
+            paramLabel = "KIND",
+            description = "topic, group, queue, transaction, namespace or cluster.")
     private Kind kind = Kind.TOPIC;
 
     @Parameters(
@@ -63,8 +66,9 @@ final class RuleParameters {
 
     private List<Operation> operations(boolean isDenied) {
         Operation operation = operation(action);
-        boolean isWithSettings =
-                kind == Kind.TOPIC && !isDenied && (operation == Operation.READ || operation == Operation.WRITE);
+        boolean isWithSettings = (kind == Kind.TOPIC || kind == Kind.NAMESPACE)
+                && !isDenied
+                && (operation == Operation.READ || operation == Operation.WRITE);
         return isWithSettings ? List.of(operation, Operation.DESCRIBE_CONFIGS) : List.of(operation);
     }
 
@@ -89,7 +93,8 @@ final class RuleParameters {
                 + " "
                 + rule.kind().name().toLowerCase(Locale.ROOT)
                 + name
-                + (rule.address().isEmpty() ? "" : " --from " + rule.address());
+                + (rule.address().isEmpty() ? "" : " --from " + rule.address())
+                + (rule.namespace().isEmpty() ? "" : " --namespace " + rule.namespace());
     }
 
     static String word(Operation operation) {

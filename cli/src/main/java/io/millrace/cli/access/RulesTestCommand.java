@@ -77,7 +77,7 @@ final class RulesTestCommand extends ClientCommand {
             kind = Access.Kind.valueOf(words[3].toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "'" + words[3] + "' is not topic, group, queue, transaction or cluster", e);
+                    "'" + words[3] + "' is not topic, group, queue, transaction, namespace or cluster", e);
         }
         if (operation == Access.Operation.ALL || (kind == Access.Kind.CLUSTER) != (words.length == 4)) {
             throw new IllegalArgumentException("one operation, and the name of one resource, are necessary");

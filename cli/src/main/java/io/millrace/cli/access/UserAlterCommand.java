@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "alter",
-        header = "Change the roles of a user, or whether it is an administrator.",
+        header = "Change the roles of a user, its namespace, or whether it is an administrator.",
         footer = {
             "",
             "Examples:",
@@ -32,10 +32,16 @@ final class UserAlterCommand extends ClientCommand {
     @Option(names = "--admin", arity = "1", paramLabel = "true|false", description = "Whether it may do everything.")
     private @Nullable Boolean isAdministrator;
 
+    @Option(
+            names = "--move-to",
+            paramLabel = "NAMESPACE",
+            description = "The namespace of its clients that name none. Its rules stay where they are.")
+    private @Nullable String namespace;
+
     @Override
     protected void check() {
-        if (added.isEmpty() && removed.isEmpty() && isAdministrator == null) {
-            throw usage("--add-role, --remove-role or --admin must follow");
+        if (added.isEmpty() && removed.isEmpty() && isAdministrator == null && namespace == null) {
+            throw usage("--add-role, --remove-role, --admin or --move-to must follow");
         }
     }
 
@@ -46,6 +52,9 @@ final class UserAlterCommand extends ClientCommand {
         }
         if (isAdministrator != null) {
             client.access().setAdministrator(name, isAdministrator);
+        }
+        if (namespace != null) {
+            client.access().setNamespace(name, namespace);
         }
         terminal.out().println("changed user " + name);
         return ExitCode.OK;

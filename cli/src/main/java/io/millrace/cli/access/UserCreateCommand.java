@@ -16,13 +16,14 @@ import picocli.CommandLine.Parameters;
         name = "create",
         header = "Create a user.",
         description = "A password has at least 12 characters. Programs need none: 'millrace token create' makes a token"
-                + " for them.",
+                + " for them. The user belongs to the namespace of this command.",
         footer = {
             "",
             "Examples:",
             "  millrace user create ann --admin",
             "  millrace user create bob --role billing",
             "  millrace user create ci --no-password",
+            "  millrace user create shop --namespace acme",
             "  millrace user create billing --method certificate"
         })
 final class UserCreateCommand extends ClientCommand {

@@ -21,14 +21,15 @@ final class UserListCommand extends ListingCommand {
             printValue(users);
             return ExitCode.OK;
         }
-        Table table = new Table("USER", "METHOD", "ADMIN", "ROLES", "PASSWORD", ">TOKENS");
+        Table table = new Table("USER", "METHOD", "ADMIN", "ROLES", "PASSWORD", ">TOKENS", "NAMESPACE");
         users.forEach(user -> table.row(
                 user.name(),
                 user.method().name().toLowerCase(Locale.ROOT),
                 user.isAdministrator() ? "yes" : "",
                 String.join(", ", user.roles()),
                 user.hasPassword() ? "yes" : "",
-                user.tokens()));
+                user.tokens(),
+                user.namespace()));
         print(table);
         return ExitCode.OK;
     }

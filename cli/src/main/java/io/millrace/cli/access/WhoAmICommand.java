@@ -21,6 +21,7 @@ public final class WhoAmICommand extends ListingCommand {
         } else {
             print(identity.name()
                     + (identity.isAdministrator() ? ", administrator" : "")
+                    + (identity.namespace().equals("default") ? "" : ", namespace " + identity.namespace())
                     + (identity.roles().isEmpty() ? "" : ", roles: " + String.join(", ", identity.roles())));
         }
         return ExitCode.OK;

@@ -19,7 +19,10 @@ public final class WhyCommand extends ListingCommand {
     @Parameters(index = "1", paramLabel = "ACTION", description = "read, write, create, delete, alter, describe, ...")
     private String action = "";
 
-    @Parameters(index = "2", paramLabel = "KIND", description = "topic, group, queue, transaction or cluster.")
+    @Parameters(
+            index = "2",
+            paramLabel = "KIND",
+            description = "topic, group, queue, transaction, namespace or cluster.")
     private Access.Kind kind = Access.Kind.TOPIC;
 
     @Parameters(index = "3", arity = "0..1", paramLabel = "NAME", description = "The name. The cluster has none.")

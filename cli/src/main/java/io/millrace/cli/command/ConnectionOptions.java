@@ -44,6 +44,14 @@ public final class ConnectionOptions {
     private boolean forward;
 
     @Option(
+            names = "--namespace",
+            paramLabel = "NAME",
+            description =
+                    "The namespace of all names; see 'millrace namespace'. Else that of the variable MILLRACE_NAMESPACE,"
+                            + " else that of the context, else that of the user, else default.")
+    private @Nullable String namespace;
+
+    @Option(
             names = "--token-file",
             paramLabel = "FILE",
             description =
@@ -66,6 +74,8 @@ public final class ConnectionOptions {
 
     /** How the connections use TLS; null: they do not. */
     private @Nullable TlsConfig secured;
+    /** The namespace of the context in use; empty: it has none. */
+    private String contextNamespace = "";
 
     /**
      * The brokers that follow from the options, the environment and the contexts.
@@ -91,12 +101,42 @@ public final class ConnectionOptions {
     /** As {@link #open(Terminal)}, but with this timeout instead of that of the options. */
     public MillraceClient open(Terminal terminal, Duration timeout) {
         Target found = target(terminal);
-        return open(found.bootstrap(), found.forward(), found.origin(), timeout, login(terminal, found));
+        return open(
+                found.bootstrap(),
+                found.forward(),
+                found.origin(),
+                timeout,
+                inNamespace(terminal, login(terminal, found)));
     }
 
     /** Returns a client that connects to this broker only. */
     public MillraceClient openAlone(Terminal terminal, String address, Duration timeout) {
-        return open(address, true, "", timeout, login(terminal, target(terminal)));
+        return open(address, true, "", timeout, inNamespace(terminal, login(terminal, target(terminal))));
+    }
+
+    /** Returns what also sets the namespace. */
+    private UnaryOperator<ClientConfig.Builder> inNamespace(
+            Terminal terminal, UnaryOperator<ClientConfig.Builder> login) {
+        String variable = terminal.environment().getOrDefault("MILLRACE_NAMESPACE", "");
+        if (namespace != null && namespace.isEmpty()) {
+            throw new CliException(ExitCode.USAGE, "--namespace is empty: give a name, or leave the option out");
+        }
+        String chosen =
+                checkedNamespace(namespace != null ? namespace : variable.isEmpty() ? contextNamespace : variable);
+        return builder -> login.apply(builder).namespace(chosen);
+    }
+
+    /** Returns the name of a namespace, or an empty one. Throws a usage error for any other text. */
+    public static String checkedNamespace(String name) {
+        try {
+            return ClientConfig.builder()
+                    .bootstrap(DEFAULT_BOOTSTRAP)
+                    .namespace(name)
+                    .build()
+                    .namespace();
+        } catch (IllegalArgumentException e) {
+            throw new CliException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
+        }
     }
 
     /** Returns what sets the token to log in with, if there is one. */
@@ -197,6 +237,7 @@ public final class ConnectionOptions {
         Context named = name == null ? null : contexts.byName().get(name);
         if (named != null) {
             secured = tls.config(terminal.environment(), named.tls());
+            contextNamespace = named.namespace();
             return new Target(named.bootstrap(), forward || named.forward(), "context " + name);
         }
         if (context != null) {

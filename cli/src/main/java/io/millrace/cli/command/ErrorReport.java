@@ -55,6 +55,8 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                 "'millrace queue list' shows the queues; 'millrace queue create NAME --topic TOPIC' makes one.";
             case QUEUE_NOT_EMPTY ->
                 "'millrace queue browse QUEUE --dead' shows them; --force deletes them all the same.";
+            case UNKNOWN_NAMESPACE ->
+                "'millrace namespace list' shows the namespaces; 'millrace namespace create NAME' creates one.";
             case GROUP_HAS_MEMBERS -> "'millrace group describe GROUP' shows them.";
             case TOPIC_ALREADY_EXISTS -> "The option --if-not-exists takes it as it is.";
             case OFFSET_OUT_OF_RANGE ->
@@ -88,7 +90,8 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
 
     private static ExitCode exitCode(MillraceException failure) {
         return switch (failure.code()) {
-            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_QUEUE -> ExitCode.NOT_FOUND;
+            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_QUEUE, UNKNOWN_NAMESPACE ->
+                ExitCode.NOT_FOUND;
             case INTERNAL, CORRUPT, CANCELLED, DAMAGED_DIRECTORY -> ExitCode.FAILURE;
             default -> failure.isRetryable() ? ExitCode.UNAVAILABLE : ExitCode.REFUSED;
         };

@@ -23,6 +23,7 @@ public record ContextFile(Path folder) {
     private static final String CURRENT = "current";
     private static final String BOOTSTRAP = ".bootstrap";
     private static final String FORWARD = ".forward";
+    private static final String NAMESPACE = ".namespace";
     private static final String TLS = ".tls";
     private static final String AUTHORITIES = ".ca";
     private static final String SERVER_NAME = ".server-name";
@@ -56,7 +57,13 @@ public record ContextFile(Path folder) {
             if (key.endsWith(BOOTSTRAP)) {
                 String name = key.substring(0, key.length() - BOOTSTRAP.length());
                 boolean forward = Boolean.parseBoolean(lines.getProperty(name + FORWARD, ""));
-                byName.put(name, new Context(lines.getProperty(key, ""), forward, tls(lines, name)));
+                byName.put(
+                        name,
+                        new Context(
+                                lines.getProperty(key, ""),
+                                forward,
+                                tls(lines, name),
+                                lines.getProperty(name + NAMESPACE, "")));
             }
         }
         String current = lines.getProperty(CURRENT);
@@ -98,6 +105,12 @@ public record ContextFile(Path folder) {
                     .append('\n');
             if (context.forward()) {
                 text.append(name).append(FORWARD + "=true\n");
+            }
+            if (!context.namespace().isEmpty()) {
+                text.append(name)
+                        .append(NAMESPACE + "=")
+                        .append(context.namespace())
+                        .append('\n');
             }
             if (context.tls() != null) {
                 text.append(text(name, context.tls()));

@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  millrace queue create emails --topic signups",
+            "  millrace queue create invoices --create-topic",
             "  millrace queue create thumbnails --topic uploads --from-start --lease 5m --max-failures 5",
             "  millrace queue create prices --topic ticks --ttl 60 --discard"
         })
@@ -33,9 +34,11 @@ final class QueueCreateCommand extends ClientCommand {
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "TOPIC",
-            required = true,
-            description = "Where its messages are published.")
+            description = "Where its messages are published. With --create-topic the default is the name of the queue.")
     private String topic = "";
+
+    @Option(names = "--create-topic", description = "Create the topic too, with one partition, in the same step.")
+    private boolean createsTopic;
 
     @Option(names = "--from-start", description = "Begin with what is in the topic already; else with what comes.")
     private boolean fromStart;
@@ -111,6 +114,9 @@ final class QueueCreateCommand extends ClientCommand {
 
     @Override
     protected void check() {
+        if (topic.isEmpty() && !createsTopic) {
+            throw usage("--topic or --create-topic must follow");
+        }
         if (ttl.isNegative() || maxMessages < 0 || maxBytes < 0) {
             throw usage("--ttl, --max-messages and --max-bytes are not negative");
         }
@@ -133,8 +139,10 @@ final class QueueCreateCommand extends ClientCommand {
                         QueueSettings.Backoff.EXPONENTIAL,
                         retryDelay,
                         retryDelay.compareTo(longest) > 0 ? retryDelay : longest);
-        long before = fromStart ? 0 : recordsOfTopic(client);
-        QueueSummary queue = client.queues().create(name, topic, fromStart, settings);
+        long before = fromStart || createsTopic ? 0 : recordsOfTopic(client);
+        QueueSummary queue = createsTopic
+                ? client.queues().createWithTopic(name, topic.isEmpty() ? name : topic, settings)
+                : client.queues().create(name, topic, fromStart, settings);
         terminal.out().println("created queue " + queue.name() + " on topic " + queue.topic());
         if (before > 0) {
             terminal.err()

@@ -12,7 +12,13 @@ import picocli.CommandLine.Parameters;
         header = "Delete a work queue. The messages stay in its topic.",
         description =
                 "What was done and what was not is forgotten. A queue with dead messages is deleted by force only.",
-        footer = {"", "Examples:", "  millrace queue delete emails", "  millrace queue delete emails --force"})
+        footer = {
+            "",
+            "Examples:",
+            "  millrace queue delete emails",
+            "  millrace queue delete emails --force",
+            "  millrace queue delete invoices --delete-topic"
+        })
 final class QueueDeleteCommand extends ClientCommand {
     @Parameters(paramLabel = "QUEUE", description = "Its name.")
     private String name = "";
@@ -20,10 +26,19 @@ final class QueueDeleteCommand extends ClientCommand {
     @Option(names = "--force", description = "Also with dead messages.")
     private boolean force;
 
+    @Option(
+            names = "--delete-topic",
+            description = "Delete its topic too, with all messages. The topic must have no other queues.")
+    private boolean deletesTopic;
+
     @Override
     protected ExitCode run(MillraceClient client) {
-        client.queues().delete(name, force);
-        terminal.out().println("deleted queue " + name);
+        if (deletesTopic) {
+            client.queues().deleteWithTopic(name, force);
+        } else {
+            client.queues().delete(name, force);
+        }
+        terminal.out().println("deleted queue " + name + (deletesTopic ? " and its topic" : ""));
         return ExitCode.OK;
     }
 }

@@ -104,7 +104,7 @@ public final class ClusterView {
      * all bootstrap brokers become unreachable.
      */
     public Rpc rpc() {
-        if (routing == Routing.DIRECT && brokers.isEmpty()) {
+        if (!isForwarded() && brokers.isEmpty()) {
             refresher.soon();
         }
         return rpc;
@@ -193,7 +193,7 @@ public final class ClusterView {
      * topic is unknown, or if brokers forward requests.
      */
     public boolean seeksLeader(String topic) {
-        if (routing == Routing.FORWARDED || !topics.containsKey(topic)) {
+        if (isForwarded() || !topics.containsKey(topic)) {
             return false;
         }
         refresher.soon(topic);
@@ -205,7 +205,7 @@ public final class ClusterView {
      * leader is known already, it stays.
      */
     public void onNotLeader(String topic, int partition, BrokerAddress from, Fault fault) {
-        BrokerAddress named = routing == Routing.DIRECT ? Rpc.leaderIn(fault) : null;
+        BrokerAddress named = isForwarded() ? null : Rpc.leaderIn(fault);
         BrokerAddress leader = from.equals(named) ? null : named;
         replaceLeader(topic, partition, from, leader);
         if (leader == null) {
@@ -310,13 +310,13 @@ public final class ClusterView {
 
     private boolean knowsLeaders(TopicDescription description) {
         Map<Integer, BrokerAddress> present = brokers;
-        return routing == Routing.FORWARDED
+        return isForwarded()
                 || description.getPartitionsList().stream()
                         .allMatch(each -> each.getLeader() < 0 || present.containsKey(each.getLeader()));
     }
 
     private void learnBrokers(long timeoutNanos) {
-        if (routing == Routing.FORWARDED) {
+        if (isForwarded()) {
             return;
         }
         DescribeClusterResponse cluster =
@@ -364,7 +364,7 @@ public final class ClusterView {
         try {
             TopicDescription description = describe(topic, leaderWaitNanos, callNanos);
             TopicImage image = remember(topic, description);
-            return routing == Routing.FORWARDED || (namesLeaders(description) && hasLeaders(image));
+            return isForwarded() || (namesLeaders(description) && hasLeaders(image));
         } catch (FaultException e) {
             if (e.fault().code().isRetryable()) {
                 LOG.debug("What is known of topic {} could not be renewed: {}", topic, e.getMessage());

@@ -5,7 +5,6 @@ import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.queue.BrokerLine.Said;
 import io.millrace.client.queue.JobHandler.Outcome;
 import io.millrace.client.queue.QueueBrokers.Direct;
-import io.millrace.client.queue.QueueBrokers.Forwarded;
 import io.millrace.client.queue.QueueBrokers.Target;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.TalkStream;
@@ -25,7 +24,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -50,6 +48,7 @@ public final class JobLoop {
     /** Errors that end the worker. All others may be temporary. */
     private static final Set<ErrorCode> HOPELESS = Set.of(
             ErrorCode.UNKNOWN_QUEUE,
+            ErrorCode.UNKNOWN_NAMESPACE,
             ErrorCode.INVALID_QUEUE_NAME,
             ErrorCode.INVALID_REQUEST,
             ErrorCode.UNSUPPORTED_VERSION,
@@ -223,7 +222,7 @@ public final class JobLoop {
         for (BrokerLine line : List.copyOf(lines.values())) {
             boolean isLeader = wanted.contains(line.target());
             // On a forwarded stream the silent broker may be the one that forwards.
-            boolean isReplaceable = !isLeader || line.target() instanceof Forwarded;
+            boolean isReplaceable = !isLeader || line.target().forwardTo().isPresent();
             if (isReplaceable && line.isSilent(machineNanos.getAsLong(), graceNanos)) {
                 // The broker will not respond to the pending settlements; they are sent to the new leader.
                 line.cancel("the broker is silent");
@@ -241,11 +240,11 @@ public final class JobLoop {
 
     private void connect(Target target) {
         BrokerAddress broker = brokers.address(target);
-        OptionalInt forwardTo = target instanceof Forwarded to ? OptionalInt.of(to.broker()) : OptionalInt.empty();
+
         BrokerLine[] line = new BrokerLine[1];
         try {
             TalkStream<WorkRequest, WorkResponse> stream = cluster.connection(broker)
-                    .openWork(forwardTo, new TalkStream.Listener<>() {
+                    .openWork(target.forwardTo(), new TalkStream.Listener<>() {
                         @Override
                         public void onMessage(WorkResponse message) {
                             run(() -> hear(line[0], message));

@@ -5,6 +5,7 @@ import io.millrace.client.cluster.TopicImage;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.v1.WorkResponse;
 import java.util.HashSet;
+import java.util.OptionalInt;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -14,13 +15,23 @@ import org.jspecify.annotations.Nullable;
  */
 record QueueBrokers(ClusterView cluster, String topic) {
     /** The broker that serves a stream. */
-    sealed interface Target {}
+    sealed interface Target {
+        /** Returns the broker to which the stream is forwarded; empty: it is not. */
+        default OptionalInt forwardTo() {
+            return OptionalInt.empty();
+        }
+    }
 
     /** The worker connects to the broker. */
     record Direct(BrokerAddress address) implements Target {}
 
     /** A bootstrap broker forwards the stream to the broker with this id. */
-    record Forwarded(int broker) implements Target {}
+    record Forwarded(int broker) implements Target {
+        @Override
+        public OptionalInt forwardTo() {
+            return OptionalInt.of(broker);
+        }
+    }
 
     /** Returns the known leaders of all partitions. */
     Set<Target> leaders() {

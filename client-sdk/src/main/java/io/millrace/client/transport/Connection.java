@@ -55,6 +55,11 @@ public final class Connection {
     static final Metadata.Key<String> PROTOCOL = Metadata.Key.of("millrace-protocol", Metadata.ASCII_STRING_MARSHALLER);
 
     static final String PROTOCOL_VERSION = "1";
+    /** The version that a client with a namespace needs. An earlier broker would ignore the namespace. */
+    private static final String VERSION_WITH_NAMESPACES = "2";
+
+    private static final Metadata.Key<String> NAMESPACE =
+            Metadata.Key.of("millrace-namespace", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
      * Header "true": the broker forwards requests for shards that another broker leads, instead of returning that
@@ -84,7 +89,12 @@ public final class Connection {
         this.address = address;
         this.managed = managed;
         Metadata headers = new Metadata();
-        headers.put(PROTOCOL, PROTOCOL_VERSION);
+        if (settings.namespace().isEmpty()) {
+            headers.put(PROTOCOL, PROTOCOL_VERSION);
+        } else {
+            headers.put(PROTOCOL, VERSION_WITH_NAMESPACES);
+            headers.put(NAMESPACE, settings.namespace());
+        }
         if (settings.forward()) {
             headers.put(FORWARD, "true");
         }

@@ -11,13 +11,16 @@ import org.jspecify.annotations.Nullable;
  * @param forward whether brokers must forward requests for shards that another broker leads
  * @param token returns the newest token, which proves the client's user; empty: the client has no login
  * @param tls null: the connections are not encrypted
+ * @param namespace of all calls; empty: the brokers choose it
+ *
  */
 public record ConnectionSettings(
         String userAgent,
         Duration connectTimeout,
         boolean forward,
         Supplier<String> token,
-        @Nullable TlsFiles tls) {
+        @Nullable TlsFiles tls,
+        String namespace) {
     /** Returns the name of the application only: the token is a secret. */
     @Override
     public String toString() {

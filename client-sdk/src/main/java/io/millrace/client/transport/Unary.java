@@ -17,12 +17,16 @@ import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.ClaimResponse;
 import io.millrace.v1.CommitRequest;
 import io.millrace.v1.CommitResponse;
+import io.millrace.v1.CreateNamespaceRequest;
+import io.millrace.v1.CreateNamespaceResponse;
 import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.CreateQueueResponse;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.CreateTopicResponse;
 import io.millrace.v1.DeleteGroupRequest;
 import io.millrace.v1.DeleteGroupResponse;
+import io.millrace.v1.DeleteNamespaceRequest;
+import io.millrace.v1.DeleteNamespaceResponse;
 import io.millrace.v1.DeleteQueueRequest;
 import io.millrace.v1.DeleteQueueResponse;
 import io.millrace.v1.DeleteTopicRequest;
@@ -47,12 +51,15 @@ import io.millrace.v1.FinalizeFormatsResponse;
 import io.millrace.v1.GroupServiceGrpc;
 import io.millrace.v1.ListGroupsRequest;
 import io.millrace.v1.ListGroupsResponse;
+import io.millrace.v1.ListNamespacesRequest;
+import io.millrace.v1.ListNamespacesResponse;
 import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.ListOffsetsResponse;
 import io.millrace.v1.ListQueuesRequest;
 import io.millrace.v1.ListQueuesResponse;
 import io.millrace.v1.ListTopicsRequest;
 import io.millrace.v1.ListTopicsResponse;
+import io.millrace.v1.NamespaceServiceGrpc;
 import io.millrace.v1.OpenProducerRequest;
 import io.millrace.v1.OpenProducerResponse;
 import io.millrace.v1.ParkKeyRequest;
@@ -137,6 +144,13 @@ public final class Unary<Q, R> {
             repeatable(GroupServiceGrpc.getResumeGroupMethod());
     public static final Unary<DeleteGroupRequest, DeleteGroupResponse> DELETE_GROUP =
             once(GroupServiceGrpc.getDeleteGroupMethod());
+
+    public static final Unary<CreateNamespaceRequest, CreateNamespaceResponse> CREATE_NAMESPACE =
+            once(NamespaceServiceGrpc.getCreateNamespaceMethod());
+    public static final Unary<ListNamespacesRequest, ListNamespacesResponse> LIST_NAMESPACES =
+            repeatable(NamespaceServiceGrpc.getListNamespacesMethod());
+    public static final Unary<DeleteNamespaceRequest, DeleteNamespaceResponse> DELETE_NAMESPACE =
+            once(NamespaceServiceGrpc.getDeleteNamespaceMethod());
 
     public static final Unary<CreateQueueRequest, CreateQueueResponse> CREATE_QUEUE =
             once(QueueServiceGrpc.getCreateQueueMethod());

@@ -73,8 +73,8 @@ public final class CliTool {
     /** The environment of this process does not reach the options in {@link #run}; one that is given twice is refused. */
     private String[] withBootstrap(String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
-        boolean talks =
-                List.of("topic", "produce", "consume", "group", "cluster").contains(all.get(0));
+        boolean talks = List.of("topic", "produce", "consume", "group", "cluster", "queue", "namespace")
+                .contains(all.get(0));
         if (talks && !all.contains("--bootstrap") && !all.contains("--help")) {
             all.add("--bootstrap");
             all.add(bootstrap);

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -382,15 +383,13 @@ public final class ForkedCluster implements AutoCloseable {
 
     /** Waits until each shard has its preferred leader, to which leadership returns after a restart. */
     public void awaitLeadersInPlace() {
-        await(WHOLE_DEADLINE, () -> {
-            String flaw = flaw();
-            return flaw.isEmpty()
-                            && !client.admin().describeCluster().shards().stream()
-                                    .allMatch(shard -> shard.leader()
-                                            == shard.replicas().get(0).broker())
-                    ? "a shard lacks its preferred leader"
-                    : flaw;
-        });
+        await(
+                WHOLE_DEADLINE,
+                () -> flaw(cluster -> cluster.shards().stream()
+                                .allMatch(shard -> shard.leader()
+                                        == shard.replicas().get(0).broker())
+                        ? ""
+                        : "a shard lacks its preferred leader"));
     }
 
     private void await(Duration patience, Supplier<String> flaws) {
@@ -418,6 +417,11 @@ public final class ForkedCluster implements AutoCloseable {
     }
 
     private String flaw() {
+        return flaw(cluster -> "");
+    }
+
+    /** @param further returns a flaw of a cluster that has no other one */
+    private String flaw(Function<ClusterDescription, String> further) {
         String trouble = trouble();
         if (!trouble.isEmpty()) {
             return trouble;
@@ -425,7 +429,7 @@ public final class ForkedCluster implements AutoCloseable {
         try {
             ClusterDescription cluster = client.admin().describeCluster();
             return cluster.moves().isEmpty() && cluster.problems().isEmpty()
-                    ? ""
+                    ? further.apply(cluster)
                     : cluster.problems() + ", moves " + cluster.moves();
         } catch (MillraceException e) {
             return String.valueOf(e.getMessage());

@@ -34,7 +34,7 @@ record DeleteTopics(KafkaCore core) implements Api.Handler<DeleteTopicsRequestDa
 
     private DeletableTopicResult delete(Call call, DeleteTopicState wanted, long deadline) {
         UUID id = KafkaCore.id(wanted.topicId());
-        Topic found = id == null ? null : core.image().topic(id);
+        Topic found = id == null ? null : core.topic(call, id);
         boolean isVisible = found != null && call.caller().may(Operation.DESCRIBE, Resource.topic(found.name()));
         Topic byId = isVisible ? found : null;
         DeletableTopicResult result = new DeletableTopicResult()

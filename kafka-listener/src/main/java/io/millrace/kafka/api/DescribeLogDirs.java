@@ -28,7 +28,7 @@ record DescribeLogDirs(KafkaCore core) implements Api.Handler<DescribeLogDirsReq
     public CompletableFuture<DescribeLogDirsResponseData> answer(DescribeLogDirsRequestData request, Call call) {
         return KafkaCore.run(core.reads(), () -> {
             DescribeLogDirsResult directory = new DescribeLogDirsResult().setLogDir(DIRECTORY);
-            for (Topic topic : core.image().topicsByName()) {
+            for (Topic topic : core.topics(call)) {
                 DescribableLogDirTopic wanted =
                         request.topics() == null ? null : request.topics().find(topic.name());
                 boolean isWanted = request.topics() == null || wanted != null;

@@ -46,7 +46,7 @@ record DescribeTopicPartitions(KafkaCore core) implements Api.Handler<DescribeTo
             response.topics().add(topic);
             int next = from + topic.partitions().size();
             left -= topic.partitions().size();
-            if (isDescribed && next < size(name)) {
+            if (isDescribed && next < size(call, name)) {
                 response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(next));
                 break;
             }
@@ -57,7 +57,7 @@ record DescribeTopicPartitions(KafkaCore core) implements Api.Handler<DescribeTo
     /** Returns the names of the requested topics, sorted: the cursor continues in this order. */
     private List<String> names(DescribeTopicPartitionsRequestData request, Call call) {
         return request.topics().isEmpty()
-                ? core.image().topicsByName().stream()
+                ? core.topics(call).stream()
                         .map(Topic::name)
                         .filter(name -> call.caller().may(Operation.DESCRIBE, Resource.topic(name)))
                         .sorted()
@@ -69,8 +69,8 @@ record DescribeTopicPartitions(KafkaCore core) implements Api.Handler<DescribeTo
                         .toList();
     }
 
-    private int size(String name) {
-        Topic topic = core.image().topic(name);
+    private int size(Call call, String name) {
+        Topic topic = core.topic(call, name);
         return topic == null ? 0 : topic.partitions().size();
     }
 

@@ -214,8 +214,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
      */
     private short epochError(Call call, FetchTopic wanted, FetchPartition partition) {
         UUID id = KafkaCore.id(wanted.topicId());
-        Topic topic =
-                id == null ? core.image().topic(wanted.topic()) : core.image().topic(id);
+        Topic topic = id == null ? core.topic(call, wanted.topic()) : core.topic(call, id);
         return Epochs.error(core, call, topic, partition.partition(), partition.currentLeaderEpoch());
     }
 

@@ -21,18 +21,22 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
 
     @Override
     public CompletableFuture<FindCoordinatorResponseData> answer(FindCoordinatorRequestData request, Call call) {
-        CompletableFuture<Void> elected = core.elections().ended(homes(request, call.version()));
+        CompletableFuture<Void> elected = core.elections().ended(homes(request, call));
         return elected.isDone()
                 ? CompletableFuture.completedFuture(found(request, call))
                 : elected.thenApplyAsync(now -> found(request, call), core.calls());
     }
 
-    private Set<Integer> homes(FindCoordinatorRequestData request, short version) {
+    private Set<Integer> homes(FindCoordinatorRequestData request, Call call) {
         if (request.keyType() != GROUP || core.image().slots().isEmpty()) {
             return Set.of();
         }
-        List<String> groups = version >= FIRST_WITH_MANY_KEYS ? request.coordinatorKeys() : List.of(request.key());
-        return groups.stream().map(core.image()::homeShard).collect(Collectors.toSet());
+        List<String> groups =
+                call.version() >= FIRST_WITH_MANY_KEYS ? request.coordinatorKeys() : List.of(request.key());
+        return groups.stream()
+                .map(call.caller()::qualify)
+                .map(core.image()::homeShard)
+                .collect(Collectors.toSet());
     }
 
     private FindCoordinatorResponseData found(FindCoordinatorRequestData request, Call call) {
@@ -68,7 +72,7 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
         }
         int leader;
         try {
-            leader = core.leader(core.core().partitions().home(key));
+            leader = core.leader(core.core().partitions().home(call.caller().qualify(key)));
         } catch (FaultException e) {
             leader = KafkaCore.NONE;
         }

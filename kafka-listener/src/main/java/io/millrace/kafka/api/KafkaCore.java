@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.error.FaultException;
+import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.metrics.ApiTimes;
 import io.millrace.kafka.metrics.Traffic;
 import io.millrace.kafka.settings.TopicSettings;
@@ -195,5 +196,20 @@ public record KafkaCore(
         } catch (RejectedExecutionException | FaultException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** Returns a topic of the client's namespace, in any state; null: there is none. */
+    public @Nullable Topic topic(Call call, String name) {
+        return image().topic(call.caller().qualify(name));
+    }
+
+    /** Does the same by the topic's id. */
+    public @Nullable Topic topic(Call call, UUID id) {
+        return image().topic(call.caller().namespace(), id);
+    }
+
+    /** Returns the topics of the client's namespace, sorted by name. */
+    List<Topic> topics(Call call) {
+        return image().topicsByName(call.caller().namespace());
     }
 }

@@ -45,7 +45,7 @@ record ListConfigResources(KafkaCore core) implements Api.Handler<ListConfigReso
     private Stream<String> names(Call call, byte type) {
         return switch (type) {
             case DescribeConfigs.TOPIC ->
-                core.image().topicsByName().stream()
+                core.topics(call).stream()
                         .filter(topic -> topic.state() == Topic.State.LIVE)
                         .map(Topic::name)
                         .filter(name -> call.caller().may(Operation.DESCRIBE, Resource.topic(name)));

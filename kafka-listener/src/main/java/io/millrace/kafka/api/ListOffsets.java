@@ -42,8 +42,8 @@ record ListOffsets(KafkaCore core) implements Api.Handler<ListOffsetsRequestData
                 .setTimestamp(KafkaCore.NONE)
                 .setOffset(KafkaCore.NONE)
                 .setLeaderEpoch(KafkaCore.NONE);
-        short epochError = Epochs.error(
-                core, call, core.image().topic(topic), wanted.partitionIndex(), wanted.currentLeaderEpoch());
+        short epochError =
+                Epochs.error(core, call, core.topic(call, topic), wanted.partitionIndex(), wanted.currentLeaderEpoch());
         if (epochError != KafkaError.NONE) {
             return response.setErrorCode(epochError);
         }

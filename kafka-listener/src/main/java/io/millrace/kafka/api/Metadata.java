@@ -50,22 +50,22 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
         boolean creates = core.createsTopics()
                 && !isAll
                 && (call.version() < FIRST_WITH_PERMISSION || request.allowAutoTopicCreation())
-                && wanted.stream().anyMatch(this::isMissing);
+                && wanted.stream().anyMatch(topic -> isMissing(call, topic));
         if (creates) {
             return KafkaCore.run(core.calls(), () -> answer(call, wanted, true));
         }
         List<MetadataRequestTopic> named = isAll ? null : wanted;
-        CompletableFuture<Void> elected = core.elections().ended(shards(named));
+        CompletableFuture<Void> elected = core.elections().ended(shards(call, named));
         return elected.isDone()
                 ? CompletableFuture.completedFuture(answer(call, named, false))
                 : elected.thenApplyAsync(now -> answer(call, named, false), core.calls());
     }
 
     /** Returns the shards that store the topics. */
-    private Set<Integer> shards(@Nullable List<MetadataRequestTopic> wanted) {
+    private Set<Integer> shards(Call call, @Nullable List<MetadataRequestTopic> wanted) {
         Stream<Topic> topics = wanted == null
-                ? core.image().topicsByName().stream()
-                : wanted.stream().map(this::topic).filter(Objects::nonNull);
+                ? core.topics(call).stream()
+                : wanted.stream().map(topic -> topic(call, topic)).filter(Objects::nonNull);
         return topics.flatMap(topic -> topic.partitions().stream())
                 .map(Topic.Partition::shard)
                 .collect(Collectors.toSet());
@@ -76,17 +76,18 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
         return wanted.name() == null || KafkaCore.id(wanted.topicId()) != null;
     }
 
-    private @Nullable Topic topic(MetadataRequestTopic wanted) {
+    private @Nullable Topic topic(Call call, MetadataRequestTopic wanted) {
         return isById(wanted)
-                ? core.image()
-                        .topic(new UUID(
+                ? core.topic(
+                        call,
+                        new UUID(
                                 wanted.topicId().getMostSignificantBits(),
                                 wanted.topicId().getLeastSignificantBits()))
-                : core.image().topic(wanted.name());
+                : core.topic(call, wanted.name());
     }
 
-    private boolean isMissing(MetadataRequestTopic topic) {
-        return !isById(topic) && core.image().topic(topic.name()) == null;
+    private boolean isMissing(Call call, MetadataRequestTopic topic) {
+        return !isById(topic) && core.topic(call, topic.name()) == null;
     }
 
     /** @param wanted null: all topics */
@@ -95,7 +96,7 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
                 new MetadataResponseData().setClusterId(core.clusterId()).setControllerId(core.controller());
         Map<Integer, Seats> seats = new HashMap<>();
         if (wanted == null) {
-            core.image().topicsByName().stream()
+            core.topics(call).stream()
                     .filter(topic -> isVisible(call, topic))
                     .forEach(topic -> response.topics().add(described(topic, seats)));
         } else {
@@ -131,13 +132,13 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
         String name = wanted.name();
         Topic topic;
         if (isById(wanted)) {
-            topic = topic(wanted);
+            topic = topic(call, wanted);
             return topic == null || !isVisible(call, topic)
                     ? new MetadataResponseTopic().setTopicId(wanted.topicId()).setErrorCode(KafkaError.UNKNOWN_TOPIC_ID)
                     : described(topic, seats);
         }
         try {
-            topic = creates && core.image().topic(name) == null
+            topic = creates && core.topic(call, name) == null
                     ? create(call, name)
                     : core.core().partitions().topic(call.caller(), name);
             return described(topic, seats);

@@ -37,7 +37,7 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
                 .setLeaderEpoch(KafkaCore.NONE)
                 .setEndOffset(KafkaCore.NONE);
         short error =
-                Epochs.error(core, call, core.image().topic(topic), wanted.partition(), wanted.currentLeaderEpoch());
+                Epochs.error(core, call, core.topic(call, topic), wanted.partition(), wanted.currentLeaderEpoch());
         if (error != KafkaError.NONE) {
             return response.setErrorCode(error);
         }

@@ -63,7 +63,7 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
             }
         }
         return CompletableFuture.allOf(parts.stream().map(Part::result).toArray(CompletableFuture[]::new))
-                .thenApply(done -> request.acks() == 0 ? noResponse(parts) : response(parts, call.version()));
+                .thenApply(done -> request.acks() == 0 ? noResponse(parts) : response(parts, call));
     }
 
     /**
@@ -160,7 +160,7 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                 .setLogStartOffset(KafkaCore.NONE);
     }
 
-    private ProduceResponseData response(List<Part> parts, short version) {
+    private ProduceResponseData response(List<Part> parts, Call call) {
         ProduceResponseData response = new ProduceResponseData();
         for (Part part : parts) {
             TopicProduceResponse topic =
@@ -172,8 +172,8 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                 response.responses().add(topic);
             }
             PartitionProduceResponse result = part.result().join();
-            if (result.errorCode() == KafkaError.NOT_LEADER_OR_FOLLOWER && version >= FIRST_WITH_LEADERS) {
-                nameLeader(response, part, result);
+            if (result.errorCode() == KafkaError.NOT_LEADER_OR_FOLLOWER && call.version() >= FIRST_WITH_LEADERS) {
+                nameLeader(call, response, part, result);
             }
             topic.partitionResponses().add(result);
         }
@@ -181,11 +181,9 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
     }
 
     /** Adds the new leader to the response, which saves the client a metadata request. */
-    private void nameLeader(ProduceResponseData response, Part part, PartitionProduceResponse result) {
+    private void nameLeader(Call call, ProduceResponseData response, Part part, PartitionProduceResponse result) {
         UUID id = KafkaCore.id(part.topic().topicId());
-        Topic topic = id == null
-                ? core.image().topic(part.topic().name())
-                : core.image().topic(id);
+        Topic topic = id == null ? core.topic(call, part.topic().name()) : core.topic(call, id);
         if (topic == null || part.partition() >= topic.partitions().size()) {
             return;
         }

@@ -7,6 +7,7 @@ import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -74,14 +75,16 @@ public final class Coordinator {
             return CompletableFuture.failedFuture(e);
         }
         thread.run(() -> {
-            var unused = running.find(name, create).thenCompose(event).whenComplete((value, failure) -> {
-                if (failure == null) {
-                    answer.complete(value);
-                } else {
-                    answer.completeExceptionally(
-                            Waiting.faultOf(failure, "group/" + name).asException());
-                }
-            });
+            var unused = running.find(caller.qualify(name), create)
+                    .thenCompose(event)
+                    .whenComplete((value, failure) -> {
+                        if (failure == null) {
+                            answer.complete(value);
+                        } else {
+                            answer.completeExceptionally(
+                                    Waiting.faultOf(failure, "group/" + name).asException());
+                        }
+                    });
         });
         return answer;
     }
@@ -161,11 +164,11 @@ public final class Coordinator {
     }
 
     /** Returns the nanoseconds since each member of a group was heard, by its id. */
-    public CompletableFuture<Map<String, Long>> heard(String name) {
+    public CompletableFuture<Map<String, Long>> heard(QualifiedName name) {
         return with(
-                Caller.BROKER,
+                Caller.BROKER.in(name.namespace()),
                 Operation.DESCRIBE,
-                name,
+                name.name(),
                 false,
                 group -> CompletableFuture.completedFuture(
                         group == null ? Map.of() : group.state.heard(thread.nanos())));
@@ -188,12 +191,16 @@ public final class Coordinator {
         return new View(group.opened, group.state.state(), group.state.snapshot());
     }
 
-    /** Returns the groups that have members, by name. */
-    public CompletableFuture<Map<String, View>> views() {
+    /** Returns the groups of the caller's namespace that have members, by name. */
+    public CompletableFuture<Map<String, View>> views(Caller caller) {
         CompletableFuture<Map<String, View>> answer = new CompletableFuture<>();
         thread.run(() -> {
             Map<String, View> views = new HashMap<>();
-            running.all().forEach((name, group) -> views.put(name, view(group)));
+            running.all().forEach((name, group) -> {
+                if (name.namespace().equals(caller.namespace())) {
+                    views.put(name.name(), view(group));
+                }
+            });
             answer.complete(views);
         });
         return answer;

@@ -116,7 +116,9 @@ final class RunningGroup {
         boolean isChanged = false;
         for (Map.Entry<String, ConnectionLogin> one : Map.copyOf(logins).entrySet()) {
             ConnectionLogin login = one.getValue();
-            if (login.isRevoked() || !login.caller().may(Operation.READ, Resource.group(opened.name()))) {
+            if (login.isRevoked()
+                    || !login.caller()
+                            .may(Operation.READ, Resource.group(opened.name().name()))) {
                 LOG.info(
                         "Member {} leaves group {}: user {} may not read in it any more",
                         one.getKey(),
@@ -220,7 +222,9 @@ final class RunningGroup {
         isClosed = true;
         schedule();
         Fault moved = Fault.of(
-                ErrorCode.NOT_LEADER, "group/" + opened.name(), "This broker does not coordinate the group any more.");
+                ErrorCode.NOT_LEADER,
+                "group/" + opened.name().name(),
+                "This broker does not coordinate the group any more.");
         joins.values().forEach(one -> one.completeExceptionally(moved.asException()));
         syncs.values().forEach(one -> one.completeExceptionally(moved.asException()));
         joins.clear();

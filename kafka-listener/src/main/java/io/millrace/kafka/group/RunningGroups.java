@@ -3,6 +3,7 @@ package io.millrace.kafka.group;
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -35,8 +36,8 @@ final class RunningGroups {
     private final Executor blocking;
     private final ClassicGroup.Limits limits;
     private final Rebalances rebalances;
-    private final Map<String, RunningGroup> running = new HashMap<>();
-    private final Map<String, CompletableFuture<@Nullable RunningGroup>> opening = new HashMap<>();
+    private final Map<QualifiedName, RunningGroup> running = new HashMap<>();
+    private final Map<QualifiedName, CompletableFuture<@Nullable RunningGroup>> opening = new HashMap<>();
 
     /** When the next warning about old formats may be logged. */
     private long warnAfter = Long.MIN_VALUE;
@@ -59,7 +60,7 @@ final class RunningGroups {
     }
 
     /** Returns the groups that are coordinated now, by name. */
-    Map<String, RunningGroup> all() {
+    Map<QualifiedName, RunningGroup> all() {
         return running;
     }
 
@@ -93,7 +94,7 @@ final class RunningGroups {
                         terms = left;
                         return;
                     }
-                    for (String name : names) {
+                    for (QualifiedName name : names) {
                         var unusedGroup = find(name, false);
                     }
                 }));
@@ -117,7 +118,7 @@ final class RunningGroups {
      *
      * @param create whether to create the group if it does not exist; otherwise the result is then null
      */
-    CompletableFuture<@Nullable RunningGroup> find(String name, boolean create) {
+    CompletableFuture<@Nullable RunningGroup> find(QualifiedName name, boolean create) {
         RunningGroup known = running.get(name);
         if (known != null && known.isValid()) {
             return CompletableFuture.completedFuture(known);
@@ -147,7 +148,7 @@ final class RunningGroups {
         return answer;
     }
 
-    private FaultException unavailable(String name) {
+    private FaultException unavailable(QualifiedName name) {
         long now = thread.machineNanos();
         if (now >= warnAfter) {
             warnAfter = now + WARN_NANOS;
@@ -158,7 +159,7 @@ final class RunningGroups {
         }
         return Fault.of(
                         ErrorCode.SHARD_UNAVAILABLE,
-                        "group/" + name,
+                        "group/" + name.name(),
                         "The cluster's formats are too old for groups of Kafka clients. Run 'millrace cluster finalize'.")
                 .asException();
     }

@@ -203,7 +203,7 @@ public final class ConnectionLogin {
             return false;
         }
         attempt = null;
-        current = caller;
+        current = hasUsedSasl() ? caller.in(caller().namespace()) : caller; // a renewal stays in its namespace
         return true;
     }
 

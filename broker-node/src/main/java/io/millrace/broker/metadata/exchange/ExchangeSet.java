@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All exchanges, by name. The built-in ones always exist. Immutable.
+ * The exchanges of a namespace, by name. The built-in ones always exist. Immutable.
  *
  * @param stored without built-in exchanges that never had a binding
  */

@@ -53,6 +53,9 @@ public final class AccessChanges {
         if (fault != null) {
             return refused("user/" + user.name(), fault);
         }
+        if (!image.namespaces().contains(user.namespace())) {
+            return new Outcome.Refused(user.namespace().unknown());
+        }
         if (user.equals(known)) {
             return new Outcome.Unchanged();
         }
@@ -132,6 +135,9 @@ public final class AccessChanges {
             String fault = rule.fault();
             if (fault != null) {
                 return refused("rules", fault);
+            }
+            if (!image.namespaces().contains(rule.namespace())) {
+                return new Outcome.Refused(rule.namespace().unknown());
             }
         }
         NavigableSet<Rule> next = new TreeSet<>(image.access().storedRules());

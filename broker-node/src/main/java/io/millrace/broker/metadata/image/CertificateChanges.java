@@ -35,7 +35,7 @@ public final class CertificateChanges {
                         image.nextProducerId(),
                         image.formats(),
                         image.access(),
-                        image.exchanges()),
+                        image.namespaces()),
                 -1);
     }
 

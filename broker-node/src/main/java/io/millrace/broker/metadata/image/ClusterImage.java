@@ -2,6 +2,10 @@ package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.exchange.NamespaceSet;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.util.ArrayList;
@@ -26,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextProducerId ids below it are assigned, for ever
  * @param formats that brokers may write: see {@link Formats}
  * @param access empty until the cluster has formats 2
- * @param exchanges without stored ones until the cluster has formats 2
+ * @param namespaces only the default one, without stored exchanges, until the cluster has formats 2
  */
 public record ClusterImage(
         @Nullable UUID clusterId,
@@ -38,7 +42,7 @@ public record ClusterImage(
         long nextProducerId,
         int formats,
         AccessImage access,
-        ExchangeSet exchanges) {
+        NamespaceSet namespaces) {
     public static final int SLOTS = 1024;
 
     public static final ClusterImage EMPTY = new ClusterImage(
@@ -51,7 +55,7 @@ public record ClusterImage(
             0,
             Formats.FIRST,
             AccessImage.EMPTY,
-            ExchangeSet.EMPTY);
+            NamespaceSet.ONLY_DEFAULT);
 
     /** The outcome of a change. */
     public sealed interface Outcome {
@@ -72,7 +76,7 @@ public record ClusterImage(
      */
     public record NewTopic(
             UUID id,
-            String namespace,
+            Namespace namespace,
             String name,
             int partitions,
             int replication,
@@ -86,10 +90,31 @@ public record ClusterImage(
             foreignConfig = Map.copyOf(foreignConfig);
             features = List.copyOf(features);
         }
+
+        /** Returns the same topic, marked as created together with its queue. */
+        public NewTopic forQueue() {
+            return new NewTopic(
+                    id,
+                    namespace,
+                    name,
+                    partitions,
+                    replication,
+                    placement,
+                    config,
+                    foreignConfig,
+                    List.of(Topic.DECLARED),
+                    beside);
+        }
     }
 
-    public @Nullable Topic topic(String name) {
+    public @Nullable Topic topic(QualifiedName name) {
         return topics.get(name);
+    }
+
+    /** Returns a topic by an id that a client has sent; null: there is none in the client's namespace. */
+    public @Nullable Topic topic(Namespace namespace, UUID id) {
+        Topic topic = topics.get(id);
+        return topic != null && topic.namespace().equals(namespace) ? topic : null;
     }
 
     public @Nullable Topic topic(UUID id) {
@@ -97,15 +122,20 @@ public record ClusterImage(
     }
 
     /** Returns the topic that has a queue of this name; null: there is none. */
-    public @Nullable Topic queueTopic(String queue) {
+    public @Nullable Topic queueTopic(QualifiedName queue) {
         return topics.ofQueue(queue);
+    }
+
+    public ExchangeSet exchanges(Namespace namespace) {
+        return namespaces.exchanges(namespace);
     }
 
     /**
      * Returns the shard of a group's or queue's coordination slot. The hash is part of the storage format and never
      * changes.
      */
-    public int homeShard(String name) {
+    public int homeShard(QualifiedName group) {
+        String name = group.key();
         int hash = 0;
         for (int i = 0; i < name.length(); i++) {
             hash = 31 * hash + name.charAt(i);
@@ -169,7 +199,7 @@ public record ClusterImage(
                 nextProducerId,
                 formats,
                 access,
-                exchanges));
+                namespaces));
     }
 
     /**
@@ -247,7 +277,7 @@ public record ClusterImage(
         NavigableMap<Integer, ShardEntry> next = new TreeMap<>(shards);
         next.put(shard, new ShardEntry(shard, before.kind(), replicas));
         return changed(new ClusterImage(
-                clusterId, version + 1, brokers, next, topics, slots, nextProducerId, formats, access, exchanges));
+                clusterId, version + 1, brokers, next, topics, slots, nextProducerId, formats, access, namespaces));
     }
 
     /** Makes brokers write newer formats from now on. This cannot be reverted. */
@@ -264,7 +294,7 @@ public record ClusterImage(
                         nextProducerId,
                         next,
                         access,
-                        exchanges));
+                        namespaces));
     }
 
     private boolean isMember(int broker) {
@@ -276,7 +306,7 @@ public record ClusterImage(
         NavigableMap<Integer, BrokerEntry> next = new TreeMap<>(brokers);
         next.put(broker.id(), broker);
         return new ClusterImage(
-                clusterId, version + 1, next, shards, topics, slots, nextProducerId, formats, access, exchanges);
+                clusterId, version + 1, next, shards, topics, slots, nextProducerId, formats, access, namespaces);
     }
 
     /** Creates a topic in state CREATING. Its partitions are assigned to the data shards with the fewest partitions. */
@@ -294,8 +324,11 @@ public record ClusterImage(
         if (fault != null) {
             return new Outcome.Refused(fault);
         }
+        if (!namespaces.contains(wanted.namespace())) {
+            return new Outcome.Refused(wanted.namespace().unknown());
+        }
         String resource = Topic.resource(wanted.name());
-        Topic existing = topic(wanted.name());
+        Topic existing = topic(wanted.namespace().qualify(wanted.name()));
         if (existing != null) {
             return existing.state() == Topic.State.DELETING
                     ? refused(
@@ -396,7 +429,7 @@ public record ClusterImage(
         }
         ClusterImage next = withTopics(topics.without(id));
         for (String queue : topic.queues().keySet()) {
-            next = ExchangeChanges.withoutQueue(next, queue);
+            next = ExchangeChanges.withoutQueue(next, topic.namespace().qualify(queue));
         }
         return changed(next);
     }
@@ -417,13 +450,16 @@ public record ClusterImage(
                         nextProducerId + count,
                         formats,
                         access,
-                        exchanges),
+                        namespaces),
                 nextProducerId);
     }
 
-    /** Returns the topics in the order of their names. */
-    public List<Topic> topicsByName() {
-        return topics.all().stream().sorted(Comparator.comparing(Topic::name)).toList();
+    /** Returns the topics of a namespace, in the order of their names. */
+    public List<Topic> topicsByName(Namespace namespace) {
+        return topics.all().stream()
+                .filter(topic -> topic.namespace().equals(namespace))
+                .sorted(Comparator.comparing(Topic::name))
+                .toList();
     }
 
     ClusterImage withTopic(Topic topic) {
@@ -432,12 +468,12 @@ public record ClusterImage(
 
     private ClusterImage withTopics(TopicSet next) {
         return new ClusterImage(
-                clusterId, version + 1, brokers, shards, next, slots, nextProducerId, formats, access, exchanges);
+                clusterId, version + 1, brokers, shards, next, slots, nextProducerId, formats, access, namespaces);
     }
 
     ClusterImage withAccess(AccessImage next) {
         return new ClusterImage(
-                clusterId, version + 1, brokers, shards, topics, slots, nextProducerId, formats, next, exchanges);
+                clusterId, version + 1, brokers, shards, topics, slots, nextProducerId, formats, next, namespaces);
     }
 
     /** Returns the same version without users, tokens and rules, for readers that are not known to be brokers. */
@@ -452,10 +488,10 @@ public record ClusterImage(
                 nextProducerId,
                 formats,
                 AccessImage.EMPTY,
-                exchanges);
+                namespaces);
     }
 
-    ClusterImage withExchanges(ExchangeSet next) {
+    ClusterImage withNamespaces(NamespaceSet next) {
         return new ClusterImage(
                 clusterId, version + 1, brokers, shards, topics, slots, nextProducerId, formats, access, next);
     }

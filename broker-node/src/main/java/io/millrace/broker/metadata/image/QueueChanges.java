@@ -35,7 +35,7 @@ public final class QueueChanges {
         if (wanted.state() != QueueEntry.State.CREATING) {
             return refused(ErrorCode.UNKNOWN_QUEUE, wanted.name(), "There is no such queue any more.");
         }
-        return image.queueTopic(wanted.name()) != null
+        return image.queueTopic(topic.namespace().qualify(wanted.name())) != null
                 ? refused(ErrorCode.QUEUE_ALREADY_EXISTS, wanted.name(), "A queue of this name exists.")
                 : with(image, topic, wanted);
     }
@@ -45,7 +45,7 @@ public final class QueueChanges {
      * partition: see {@link Topic#isLeftToLeader}.
      */
     public static Outcome declare(ClusterImage image, NewTopic topic, QueueEntry queue) {
-        Topic known = image.queueTopic(queue.name());
+        Topic known = image.queueTopic(topic.namespace().qualify(queue.name()));
         if (known != null) {
             return known.id().equals(topic.id())
                     ? new Outcome.Unchanged() // a retry
@@ -72,7 +72,10 @@ public final class QueueChanges {
             return refused(
                     ErrorCode.INVALID_REQUEST, known.name(), "The topic has other queues or partitions, and is kept.");
         }
-        return new Outcome.Changed(ExchangeChanges.withoutQueue(image.withTopic(topic.dropped()), known.name()), -1);
+        return new Outcome.Changed(
+                ExchangeChanges.withoutQueue(
+                        image.withTopic(topic.dropped()), topic.namespace().qualify(known.name())),
+                -1);
     }
 
     private static Outcome with(ClusterImage image, Topic topic, QueueEntry queue) {
@@ -90,7 +93,10 @@ public final class QueueChanges {
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.remove(known.name());
         return new Outcome.Changed(
-                ExchangeChanges.withoutQueue(image.withTopic(topic.withQueues(next)), known.name()), -1);
+                ExchangeChanges.withoutQueue(
+                        image.withTopic(topic.withQueues(next)),
+                        topic.namespace().qualify(known.name())),
+                -1);
     }
 
     private static @Nullable QueueEntry find(Topic topic, UUID queue) {

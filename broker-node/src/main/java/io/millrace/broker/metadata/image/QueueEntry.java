@@ -7,7 +7,7 @@ import java.util.UUID;
 /**
  * A work queue: a named view on a topic. Immutable.
  *
- * @param name unique in the cluster
+ * @param name unique in the namespace of its topic
  * @param atStart it begins with the records that existed when it was created
  */
 public record QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings) {

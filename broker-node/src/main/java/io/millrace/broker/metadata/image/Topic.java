@@ -2,25 +2,28 @@ package io.millrace.broker.metadata.image;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * A topic. Immutable.
  *
- * @param namespace a field, not a prefix of the name; empty: the default one
+ * @param namespace of its name, and of the names of its queues
  * @param partitions by number, without gaps, never reused
  * @param config settings that were set; {@link TopicConfig} has the defaults
  * @param foreignConfig of another protocol, stored verbatim
- * @param features marks of the topic: {@link #GROWING}, {@link #DROPPED}
+ * @param features marks of the topic: {@link #DECLARED}, {@link #GROWING}, {@link #DROPPED}
  * @param queues its work queues, by name; they are deleted with it
  */
 public record Topic(
         UUID id,
-        String namespace,
+        Namespace namespace,
         String name,
         State state,
         Placement placement,
@@ -34,6 +37,8 @@ public record Topic(
     /** Thousands of topics have the same settings, in memory once. */
     private static final Interner<Map<String, String>> SETTINGS = Interners.newWeakInterner();
 
+    /** The topic was created together with its queue. */
+    static final String DECLARED = "declared";
     /** Partitions were added, and not all shards have created theirs. */
     private static final String GROWING = "growing";
 
@@ -78,6 +83,10 @@ public record Topic(
      */
     public record Link(int shard, long firstOffset, int epochBase) {}
 
+    public QualifiedName qualifiedName() {
+        return namespace.qualify(name);
+    }
+
     public Topic withState(State next) {
         return with(next, partitions, features, queues);
     }
@@ -113,7 +122,11 @@ public record Topic(
 
     /** Returns the new topic as LIVE with its only queue. Its partition is not created yet. */
     Topic declared(QueueEntry queue) {
-        return with(State.LIVE, partitions, List.of(GROWING), Map.of(queue.name(), queue));
+        return with(
+                State.LIVE,
+                partitions,
+                Stream.concat(features.stream(), Stream.of(GROWING)).toList(),
+                Map.of(queue.name(), queue));
     }
 
     /** Returns the topic as DELETING, without its queue. */
@@ -121,9 +134,12 @@ public record Topic(
         return with(State.DELETING, partitions, List.of(DROPPED), Map.of());
     }
 
-    /** Whether the topic was created by a client of another protocol, with settings of that protocol. */
-    public boolean isForeign() {
-        return !foreignConfig.isEmpty();
+    /**
+     * Whether the topic has metrics only once it has a record. This applies to topics that were created with their queue,
+     * or with settings of another protocol, since programs create thousands of them.
+     */
+    public boolean hasLazyMetrics() {
+        return features.contains(DECLARED) || !foreignConfig.isEmpty();
     }
 
     /**

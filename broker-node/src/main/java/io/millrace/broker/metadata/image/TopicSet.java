@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.image;
 
+import io.millrace.broker.name.QualifiedName;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -17,16 +18,16 @@ public final class TopicSet {
     public static final TopicSet EMPTY = new TopicSet(PieceMap.empty(), PieceMap.empty(), PieceMap.empty(), Map.of());
 
     private final PieceMap<UUID, Topic> topics;
-    private final PieceMap<String, UUID> names;
-    private final PieceMap<String, UUID> queues;
+    private final PieceMap<QualifiedName, UUID> names;
+    private final PieceMap<QualifiedName, UUID> queues;
 
     /** The number of partitions of each shard. */
     private final Map<Integer, Integer> partitions;
 
     private TopicSet(
             PieceMap<UUID, Topic> topics,
-            PieceMap<String, UUID> names,
-            PieceMap<String, UUID> queues,
+            PieceMap<QualifiedName, UUID> names,
+            PieceMap<QualifiedName, UUID> queues,
             Map<Integer, Integer> partitions) {
         this.topics = topics;
         this.names = names;
@@ -46,13 +47,13 @@ public final class TopicSet {
         return topics.get(id);
     }
 
-    public @Nullable Topic get(String name) {
+    public @Nullable Topic get(QualifiedName name) {
         UUID id = names.get(name);
         return id == null ? null : topics.get(id);
     }
 
     /** Returns the topic that has a queue of this name; null: there is none. */
-    public @Nullable Topic ofQueue(String queue) {
+    public @Nullable Topic ofQueue(QualifiedName queue) {
         UUID id = queues.get(queue);
         return id == null ? null : topics.get(id);
     }
@@ -92,19 +93,19 @@ public final class TopicSet {
     public TopicSet with(Topic topic) {
         Topic before = topics.get(topic.id());
         if (before != null
-                && before.name().equals(topic.name())
+                && before.qualifiedName().equals(topic.qualifiedName())
                 && before.queues().keySet().equals(topic.queues().keySet())
                 && before.partitions().equals(topic.partitions())) {
             return new TopicSet(topics.with(topic.id(), topic), names, queues, partitions);
         }
         TopicSet others = without(topic.id());
-        PieceMap<String, UUID> nextQueues = others.queues;
+        PieceMap<QualifiedName, UUID> nextQueues = others.queues;
         for (String queue : topic.queues().keySet()) {
-            nextQueues = nextQueues.with(queue, topic.id());
+            nextQueues = nextQueues.with(topic.namespace().qualify(queue), topic.id());
         }
         return new TopicSet(
                 others.topics.with(topic.id(), topic),
-                others.names.with(topic.name(), topic.id()),
+                others.names.with(topic.qualifiedName(), topic.id()),
                 nextQueues,
                 others.counted(topic, 1));
     }
@@ -114,11 +115,11 @@ public final class TopicSet {
         if (topic == null) {
             return this;
         }
-        PieceMap<String, UUID> nextQueues = queues;
+        PieceMap<QualifiedName, UUID> nextQueues = queues;
         for (String queue : topic.queues().keySet()) {
-            nextQueues = nextQueues.without(queue);
+            nextQueues = nextQueues.without(topic.namespace().qualify(queue));
         }
-        return new TopicSet(topics.without(id), names.without(topic.name()), nextQueues, counted(topic, -1));
+        return new TopicSet(topics.without(id), names.without(topic.qualifiedName()), nextQueues, counted(topic, -1));
     }
 
     private Map<Integer, Integer> counted(Topic topic, int each) {

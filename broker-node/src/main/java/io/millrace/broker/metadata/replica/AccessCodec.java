@@ -10,6 +10,7 @@ import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Secret;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
+import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.AccessRows;
 import io.millrace.internal.v1.LoginMethod;
 import io.millrace.internal.v1.ResourceKind;
@@ -84,6 +85,7 @@ final class AccessCodec {
                         })
                 .addAllRoles(user.roles().stream().sorted().toList())
                 .setAdministrator(user.isAdministrator())
+                .setNamespace(user.namespace().stored())
                 .setCertificatesSinceMillis(user.certificatesSinceMillis())
                 .addAllVerifiers(verifierRows(user.verifiers()))
                 .build();
@@ -118,7 +120,8 @@ final class AccessCodec {
                 Set.copyOf(row.getRolesList()),
                 row.getAdministrator(),
                 verifiers(row.getVerifiersList()),
-                row.getCertificatesSinceMillis());
+                row.getCertificatesSinceMillis(),
+                Namespace.ofStored(row.getNamespace()));
     }
 
     private static ScramVerifier verifier(VerifierRow row) {
@@ -172,6 +175,7 @@ final class AccessCodec {
                 .setEffect(RuleEffect.valueOf(rule.effect().name()))
                 .setSubject(rule.subject())
                 .setAddress(rule.address())
+                .setNamespace(rule.namespace().stored())
                 .setKind(ResourceKind.valueOf(rule.kind().name()))
                 .setName(rule.name())
                 .setPrefix(rule.isPrefix())
@@ -189,6 +193,7 @@ final class AccessCodec {
                 Rule.Effect.valueOf(row.getEffect().name()),
                 row.getSubject(),
                 row.getAddress(),
+                Namespace.ofStored(row.getNamespace()),
                 Resource.Kind.valueOf(row.getKind().name()),
                 row.getName(),
                 row.getPrefix(),

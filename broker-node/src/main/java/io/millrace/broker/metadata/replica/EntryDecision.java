@@ -8,8 +8,10 @@ import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.ExchangeChanges;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.QueueChanges;
 import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.AlterTopic;
@@ -185,21 +187,33 @@ final class EntryDecision {
             case REMOVE_RULES ->
                 AccessChanges.removeRules(
                         image, AccessCodec.rules(entry.getRemoveRules().getRulesList()));
+            case PUT_NAMESPACE ->
+                NamespaceChanges.put(
+                        image,
+                        new Namespace(entry.getPutNamespace().getNamespace().getName()));
+            case REMOVE_NAMESPACE ->
+                NamespaceChanges.remove(
+                        image, new Namespace(entry.getRemoveNamespace().getName()));
             case PUT_EXCHANGE ->
                 ExchangeChanges.put(
-                        image, ExchangeCodec.exchange(entry.getPutExchange().getExchange()));
+                        image,
+                        Namespace.ofStored(entry.getPutExchange().getExchange().getNamespace()),
+                        ExchangeCodec.exchange(entry.getPutExchange().getExchange()));
             case REMOVE_EXCHANGE ->
                 ExchangeChanges.remove(
                         image,
+                        Namespace.ofStored(entry.getRemoveExchange().getNamespace()),
                         entry.getRemoveExchange().getName(),
                         entry.getRemoveExchange().getIfUnused());
             case BIND -> {
                 BindingRow row = entry.getBind().getBinding();
-                yield ExchangeChanges.bind(image, row.getSource(), ExchangeCodec.binding(row));
+                yield ExchangeChanges.bind(
+                        image, Namespace.ofStored(row.getNamespace()), row.getSource(), ExchangeCodec.binding(row));
             }
             case UNBIND -> {
                 BindingRow row = entry.getUnbind().getBinding();
-                yield ExchangeChanges.unbind(image, row.getSource(), ExchangeCodec.binding(row));
+                yield ExchangeChanges.unbind(
+                        image, Namespace.ofStored(row.getNamespace()), row.getSource(), ExchangeCodec.binding(row));
             }
             case ADD_PARTITIONS ->
                 TopicChanges.addPartitions(

@@ -1,15 +1,20 @@
 package io.millrace.broker.metadata.replica;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.Message;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.BindingEntry.Kind;
 import io.millrace.broker.metadata.exchange.BindingEntry.Target;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.exchange.NamespaceSet;
+import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.BindingRow;
 import io.millrace.internal.v1.BindingTarget;
 import io.millrace.internal.v1.ExchangeRow;
 import io.millrace.internal.v1.ExchangeRows;
+import io.millrace.internal.v1.ExchangeRowsOrBuilder;
+import io.millrace.internal.v1.NamespaceRow;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,14 +22,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Converts exchanges and bindings to and from their rows. Pure. */
+/** Converts namespaces, exchanges and bindings to and from their rows. Pure. */
 final class ExchangeCodec {
     private ExchangeCodec() {}
 
-    static ExchangeRow row(ExchangeEntry exchange) {
+    static NamespaceRow row(Namespace namespace) {
+        return NamespaceRow.newBuilder().setName(namespace.name()).build();
+    }
+
+    static ExchangeRow row(Namespace namespace, ExchangeEntry exchange) {
         return ExchangeRow.newBuilder()
+                .setNamespace(namespace.stored())
                 .setName(exchange.name())
                 .setType(exchange.type())
                 .setDurable(exchange.durable())
@@ -34,8 +45,9 @@ final class ExchangeCodec {
                 .build();
     }
 
-    static BindingRow row(String source, BindingEntry binding) {
+    static BindingRow row(Namespace namespace, String source, BindingEntry binding) {
         return BindingRow.newBuilder()
+                .setNamespace(namespace.stored())
                 .setSource(source)
                 .setTarget(
                         switch (binding.target().kind()) {
@@ -74,20 +86,31 @@ final class ExchangeCodec {
         }
     }
 
-    static Difference difference(ExchangeSet before, ExchangeSet after) {
+    static Difference difference(NamespaceSet before, NamespaceSet after) {
         List<Message> put = new ArrayList<>();
         List<Message> gone = new ArrayList<>();
-        if (before.stored() != after.stored()) {
-            Set<String> names = new HashSet<>(before.stored().keySet());
-            names.addAll(after.stored().keySet());
-            names.forEach(
-                    name -> compare(before.stored().get(name), after.stored().get(name), put, gone));
+        if (before.exchanges() != after.exchanges()) {
+            for (Namespace namespace : Sets.union(before.all(), after.all())) {
+                if (before.contains(namespace) != after.contains(namespace)) {
+                    (after.contains(namespace) ? put : gone).add(row(namespace));
+                }
+                Map<String, ExchangeEntry> earlier = before.exchanges(namespace).stored();
+                Map<String, ExchangeEntry> later = after.exchanges(namespace).stored();
+                if (earlier != later) {
+                    Sets.union(earlier.keySet(), later.keySet())
+                            .forEach(name -> compare(namespace, earlier.get(name), later.get(name), put, gone));
+                }
+            }
         }
         return new Difference(put, gone);
     }
 
     private static void compare(
-            @Nullable ExchangeEntry before, @Nullable ExchangeEntry after, List<Message> put, List<Message> gone) {
+            Namespace namespace,
+            @Nullable ExchangeEntry before,
+            @Nullable ExchangeEntry after,
+            List<Message> put,
+            List<Message> gone) {
         if (Objects.equals(before, after)) {
             return;
         }
@@ -95,15 +118,19 @@ final class ExchangeCodec {
         Set<BindingEntry> later = after == null ? Set.of() : after.bindings();
         if (before != null) {
             if (after == null) {
-                gone.add(row(before));
+                gone.add(row(namespace, before));
             }
-            earlier.stream().filter(one -> !later.contains(one)).forEach(one -> gone.add(row(before.name(), one)));
+            earlier.stream()
+                    .filter(one -> !later.contains(one))
+                    .forEach(one -> gone.add(row(namespace, before.name(), one)));
         }
         if (after != null) {
             if (before == null || !Objects.equals(before.definition(), after.definition())) {
-                put.add(row(after));
+                put.add(row(namespace, after));
             }
-            later.stream().filter(one -> !earlier.contains(one)).forEach(one -> put.add(row(after.name(), one)));
+            later.stream()
+                    .filter(one -> !earlier.contains(one))
+                    .forEach(one -> put.add(row(namespace, after.name(), one)));
         }
     }
 
@@ -119,16 +146,43 @@ final class ExchangeCodec {
                 part.addExchanges(exchange);
             } else if (row instanceof BindingRow binding) {
                 part.addBindings(binding);
+            } else if (row instanceof NamespaceRow namespace) {
+                part.addNamespaces(namespace);
             }
         }
         return part.build();
     }
 
     /** Returns a set with the changes of a {@link #difference}. */
-    static ExchangeSet apply(ExchangeSet before, ExchangeRows put, ExchangeRows gone) {
+    static NamespaceSet apply(NamespaceSet before, ExchangeRows put, ExchangeRows gone) {
         if (put.equals(ExchangeRows.getDefaultInstance()) && gone.equals(ExchangeRows.getDefaultInstance())) {
             return before;
         }
+        Map<Namespace, ExchangeSet> all = new HashMap<>(before.exchanges());
+        gone.getNamespacesList().forEach(row -> all.remove(new Namespace(row.getName())));
+        put.getNamespacesList().forEach(row -> all.putIfAbsent(new Namespace(row.getName()), ExchangeSet.EMPTY));
+        Map<Namespace, ExchangeRows.Builder> putIn = byNamespace(put);
+        Map<Namespace, ExchangeRows.Builder> goneFrom = byNamespace(gone);
+        ExchangeRows.Builder none = ExchangeRows.newBuilder();
+        for (Namespace changed : Sets.union(putIn.keySet(), goneFrom.keySet())) {
+            all.computeIfPresent(
+                    changed,
+                    (any, exchanges) ->
+                            apply(exchanges, putIn.getOrDefault(changed, none), goneFrom.getOrDefault(changed, none)));
+        }
+        return new NamespaceSet(all);
+    }
+
+    private static Map<Namespace, ExchangeRows.Builder> byNamespace(ExchangeRows rows) {
+        Map<Namespace, ExchangeRows.Builder> all = new HashMap<>();
+        Function<String, ExchangeRows.Builder> of =
+                stored -> all.computeIfAbsent(Namespace.ofStored(stored), any -> ExchangeRows.newBuilder());
+        rows.getExchangesList().forEach(row -> of.apply(row.getNamespace()).addExchanges(row));
+        rows.getBindingsList().forEach(row -> of.apply(row.getNamespace()).addBindings(row));
+        return all;
+    }
+
+    private static ExchangeSet apply(ExchangeSet before, ExchangeRowsOrBuilder put, ExchangeRowsOrBuilder gone) {
         Map<String, ExchangeEntry> definitions = new HashMap<>(before.stored());
         gone.getExchangesList().forEach(row -> definitions.remove(row.getName()));
         put.getExchangesList()

@@ -58,7 +58,7 @@ public final class ImageParts {
                 part.setAccess(rows);
             }
         }
-        ExchangeCodec.Difference exchanges = ExchangeCodec.difference(before.exchanges(), image.exchanges());
+        ExchangeCodec.Difference exchanges = ExchangeCodec.difference(before.namespaces(), image.namespaces());
         for (ExchangeRows rows : ExchangeCodec.parts(exchanges.gone(), PART_BYTES)) {
             parts.add(part.setGoneExchanges(rows).build());
             part.clear().setVersion(image.version());
@@ -155,6 +155,6 @@ public final class ImageParts {
                 cluster.getNextProducerId(),
                 MetadataCodec.formats(cluster),
                 parts.get(0).hasAccess() ? AccessCodec.image(access.build()) : before.access(),
-                ExchangeCodec.apply(before.exchanges(), exchanges.build(), goneExchanges.build()));
+                ExchangeCodec.apply(before.namespaces(), exchanges.build(), goneExchanges.build()));
     }
 }

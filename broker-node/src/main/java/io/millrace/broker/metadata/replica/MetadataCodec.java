@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.BrokerState;
 import io.millrace.internal.v1.ChainRow;
@@ -149,7 +150,7 @@ public final class MetadataCodec {
     static TopicRow topicRow(Topic topic) {
         TopicRow.Builder row = TopicRow.newBuilder()
                 .setId(IdBytes.of(topic.id()))
-                .setNamespace(topic.namespace())
+                .setNamespace(topic.namespace().stored())
                 .setName(topic.name())
                 .setState(state(topic.state()))
                 .setPlacement(placement(topic.placement()))
@@ -183,7 +184,7 @@ public final class MetadataCodec {
     static Topic topic(TopicRow row) {
         return new Topic(
                 IdBytes.id(row.getId()),
-                row.getNamespace(),
+                Namespace.ofStored(row.getNamespace()),
                 row.getName(),
                 state(row.getState()),
                 placement(row.getPlacement()),
@@ -209,7 +210,7 @@ public final class MetadataCodec {
         return CreateTopicIntent.newBuilder()
                 .setName(topic.name())
                 .setTopicId(IdBytes.of(topic.id()))
-                .setNamespace(topic.namespace())
+                .setNamespace(topic.namespace().stored())
                 .setPartitions(topic.partitions())
                 .setReplication(topic.replication())
                 .setPlacement(placement(topic.placement()))
@@ -223,7 +224,7 @@ public final class MetadataCodec {
     static NewTopic newTopic(CreateTopicIntent intent) {
         return new NewTopic(
                 IdBytes.id(intent.getTopicId()),
-                intent.getNamespace(),
+                Namespace.ofStored(intent.getNamespace()),
                 intent.getName(),
                 intent.getPartitions(),
                 intent.getReplication(),

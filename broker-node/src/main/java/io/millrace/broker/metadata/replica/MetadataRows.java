@@ -129,7 +129,7 @@ public final class MetadataRows {
             }
         }
         AccessStore.write(rows, before.access(), after.access());
-        ExchangeStore.write(rows, before.exchanges(), after.exchanges());
+        ExchangeStore.write(rows, before.namespaces(), after.namespaces());
     }
 
     private static byte[] key(char kind, int id) {

@@ -17,6 +17,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.broker.metadata.routing.RemoteShards;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -28,6 +29,7 @@ import io.millrace.internal.v1.FormCluster;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.PlaceShard;
 import io.millrace.internal.v1.PutExchange;
+import io.millrace.internal.v1.PutNamespace;
 import io.millrace.internal.v1.PutQueue;
 import io.millrace.internal.v1.PutRules;
 import io.millrace.internal.v1.PutToken;
@@ -35,6 +37,7 @@ import io.millrace.internal.v1.PutUser;
 import io.millrace.internal.v1.RaiseFormats;
 import io.millrace.internal.v1.RegisterBroker;
 import io.millrace.internal.v1.RemoveExchange;
+import io.millrace.internal.v1.RemoveNamespace;
 import io.millrace.internal.v1.RemoveQueue;
 import io.millrace.internal.v1.RemoveRules;
 import io.millrace.internal.v1.RemoveToken;
@@ -137,6 +140,8 @@ public final class MetadataShard {
                     REMOVE_TOKEN,
                     PUT_RULES,
                     REMOVE_RULES,
+                    PUT_NAMESPACE,
+                    REMOVE_NAMESPACE,
                     PUT_EXCHANGE,
                     REMOVE_EXCHANGE,
                     BIND,
@@ -282,26 +287,43 @@ public final class MetadataShard {
                 .setRemoveRules(RemoveRules.newBuilder().addAllRules(AccessCodec.rows(rules))));
     }
 
+    /** Creates a namespace, unless it exists. */
+    public ClusterImage put(Namespace namespace) {
+        Formats.require(Formats.SECOND, view.image(), "Creating a namespace");
+        return changed(MetadataEntry.newBuilder()
+                .setPutNamespace(PutNamespace.newBuilder().setNamespace(ExchangeCodec.row(namespace))));
+    }
+
+    /** Removes a namespace with its exchanges and rules. */
+    public ClusterImage remove(Namespace namespace) {
+        Formats.require(Formats.SECOND, view.image(), "Deleting a namespace");
+        return changed(MetadataEntry.newBuilder()
+                .setRemoveNamespace(RemoveNamespace.newBuilder().setName(namespace.name())));
+    }
+
     /** Creates an exchange. */
-    public ClusterImage put(ExchangeEntry exchange) {
+    public ClusterImage put(Namespace namespace, ExchangeEntry exchange) {
         return exchangesChanged(MetadataEntry.newBuilder()
-                .setPutExchange(PutExchange.newBuilder().setExchange(ExchangeCodec.row(exchange))));
+                .setPutExchange(PutExchange.newBuilder().setExchange(ExchangeCodec.row(namespace, exchange))));
     }
 
     /** Removes an exchange with its bindings. */
-    public ClusterImage removeExchange(String name, boolean ifUnused) {
+    public ClusterImage removeExchange(Namespace namespace, String name, boolean ifUnused) {
         return exchangesChanged(MetadataEntry.newBuilder()
-                .setRemoveExchange(RemoveExchange.newBuilder().setName(name).setIfUnused(ifUnused)));
+                .setRemoveExchange(RemoveExchange.newBuilder()
+                        .setName(name)
+                        .setNamespace(namespace.stored())
+                        .setIfUnused(ifUnused)));
     }
 
-    public ClusterImage bind(String source, BindingEntry binding) {
-        return exchangesChanged(
-                MetadataEntry.newBuilder().setBind(Bind.newBuilder().setBinding(ExchangeCodec.row(source, binding))));
+    public ClusterImage bind(Namespace namespace, String source, BindingEntry binding) {
+        return exchangesChanged(MetadataEntry.newBuilder()
+                .setBind(Bind.newBuilder().setBinding(ExchangeCodec.row(namespace, source, binding))));
     }
 
-    public ClusterImage unbind(String source, BindingEntry binding) {
+    public ClusterImage unbind(Namespace namespace, String source, BindingEntry binding) {
         return exchangesChanged(MetadataEntry.newBuilder()
-                .setUnbind(Unbind.newBuilder().setBinding(ExchangeCodec.row(source, binding))));
+                .setUnbind(Unbind.newBuilder().setBinding(ExchangeCodec.row(namespace, source, binding))));
     }
 
     private ClusterImage exchangesChanged(MetadataEntry.Builder entry) {

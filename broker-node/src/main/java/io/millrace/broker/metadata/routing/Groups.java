@@ -1,7 +1,8 @@
 package io.millrace.broker.metadata.routing;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.millrace.broker.metadata.image.TopicName;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -29,7 +30,7 @@ public final class Groups {
     private final Object lock = new Object();
 
     @GuardedBy("lock")
-    private final Map<String, UUID> seen = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<QualifiedName, UUID> seen = new LinkedHashMap<>(16, 0.75f, true);
 
     public Groups(Partitions partitions, ShardCommands commands, RandomGenerator random) {
         this.partitions = partitions;
@@ -38,12 +39,12 @@ public final class Groups {
     }
 
     /** Returns the id of a group. Faults: INVALID_GROUP_NAME, UNKNOWN_GROUP, SHARD_UNAVAILABLE. */
-    public UUID id(String name, long deadlineNanos) {
+    public UUID id(QualifiedName name, long deadlineNanos) {
         UUID found = find(name, deadlineNanos);
         if (found == null) {
             throw Fault.of(
                             ErrorCode.UNKNOWN_GROUP,
-                            "group/" + name,
+                            "group/" + name.name(),
                             "There is no such group. A group begins with the first claim of its members.")
                     .asException();
         }
@@ -56,13 +57,13 @@ public final class Groups {
      *
      * @throws FaultException also GROUP_HAS_MEMBERS, GROUP_NOT_READY
      */
-    public UUID withoutMembers(String name, long deadlineNanos) {
+    public UUID withoutMembers(QualifiedName name, long deadlineNanos) {
         checkName(name);
-        FoundGroup found = commands.findGroup(partitions.home(name), name, deadlineNanos);
+        FoundGroup found = commands.findGroup(partitions.home(name), name.key(), deadlineNanos);
         if (found != null && found.hasMembers()) {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
-                            "group/" + name,
+                            "group/" + name.name(),
                             "The group has members, among which its coordinator shares the partitions. Join it, stop them, or read under another name.")
                     .asException();
         }
@@ -71,14 +72,14 @@ public final class Groups {
         }
         CommandResult result = commands.execute(
                 partitions.home(name),
-                new ShardCommand.CreateGroup(name, new UUID(random.nextLong(), random.nextLong())),
-                "group/" + name,
+                new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong())),
+                "group/" + name.name(),
                 deadlineNanos);
         if (result instanceof CommandResult.GroupCreated created) {
             return remember(name, created.group().id());
         }
         if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault("group/" + name).asException();
+            throw refused.fault("group/" + name.name()).asException();
         }
         throw new IllegalStateException("not an answer of this command: " + result);
     }
@@ -86,20 +87,20 @@ public final class Groups {
     /**
      * Removes the cached id of a group that has no data under it. The group may have been deleted and created again.
      */
-    public void forget(String name) {
+    public void forget(QualifiedName name) {
         synchronized (lock) {
             seen.remove(name);
         }
     }
 
-    private static void checkName(String name) {
+    private static void checkName(QualifiedName name) {
         Fault fault = TopicName.groupFault(name);
         if (fault != null) {
             throw fault.asException();
         }
     }
 
-    private @Nullable UUID find(String name, long deadlineNanos) {
+    private @Nullable UUID find(QualifiedName name, long deadlineNanos) {
         checkName(name);
         synchronized (lock) {
             UUID known = seen.get(name);
@@ -112,7 +113,7 @@ public final class Groups {
         if (inReplica != null) {
             return remember(name, inReplica);
         }
-        FoundGroup found = commands.findGroup(home, name, deadlineNanos);
+        FoundGroup found = commands.findGroup(home, name.key(), deadlineNanos);
         return found == null ? null : remember(name, found.id());
     }
 
@@ -120,10 +121,10 @@ public final class Groups {
      * Returns the id in this broker's replica of the home shard. The replica may lag, but an id that it contains is
      * right.
      */
-    private @Nullable UUID inReplica(int home, String name) {
+    private @Nullable UUID inReplica(int home, QualifiedName name) {
         try {
             Shard replica = partitions.replica(home);
-            Group group = replica == null ? null : replica.groups().get(name);
+            Group group = replica == null ? null : replica.groups().get(name.key());
             return group == null || group.state() != Group.State.LIVE ? null : group.id();
         } catch (FaultException e) {
             // The replica is quarantined, so the leader of the shard must be asked.
@@ -131,7 +132,7 @@ public final class Groups {
         }
     }
 
-    private UUID remember(String name, UUID id) {
+    private UUID remember(QualifiedName name, UUID id) {
         synchronized (lock) {
             seen.put(name, id);
             if (seen.size() > REMEMBERED) {

@@ -6,6 +6,8 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -73,13 +75,13 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     /** Returns a topic that is LIVE. */
     public Topic topic(Caller caller, String name) {
         caller.requireTopic(Operation.DESCRIBE, name);
-        return live(find(current -> current.topic(name), name), name);
+        return live(find(current -> current.topic(caller.qualify(name)), name), name);
     }
 
     /** Returns a topic in any state. */
     public Topic anyTopic(Caller caller, String name) {
         caller.requireTopic(Operation.DESCRIBE, name);
-        return find(current -> current.topic(name), name);
+        return find(current -> current.topic(caller.qualify(name)), name);
     }
 
     /** Returns a partition, by the topic's id where it is given, else by its name. */
@@ -107,7 +109,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         if (topicId == null) {
             caller.requireTopic(operation, name);
         }
-        Topic topic = live(topicId, name);
+        Topic topic = live(caller.namespace(), topicId, name);
         if (topicId != null) {
             if (!caller.may(Operation.DESCRIBE, Resource.topic(topic.name()))) {
                 throw unknown(topicId.toString());
@@ -117,9 +119,15 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         return topic;
     }
 
-    private Topic live(@Nullable UUID topicId, String name) {
+    private Topic live(Namespace namespace, @Nullable UUID topicId, String name) {
         String called = topicId == null || !name.isEmpty() ? name : topicId.toString();
-        return live(find(current -> topicId == null ? current.topic(name) : current.topic(topicId), called), called);
+        return live(
+                find(
+                        current -> topicId == null
+                                ? current.topic(namespace.qualify(name))
+                                : current.topic(namespace, topicId),
+                        called),
+                called);
     }
 
     private Topic find(Function<ClusterImage, @Nullable Topic> look, String name) {
@@ -141,6 +149,12 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
                         Topic.resource(name),
                         "There is no such topic. List the topics, or create it first.")
                 .asException();
+    }
+
+    /** Returns a partition of any namespace, for the broker's own work. */
+    public Place place(PartitionId id) {
+        String name = id.topic().toString();
+        return place(live(find(current -> current.topic(id.topic()), name), name), id.number());
     }
 
     public Place place(Topic topic, int number) {
@@ -169,10 +183,13 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     }
 
     /** Returns the home shard of a group, which stores the group's data by its name. */
-    public int home(String group) {
+    public int home(QualifiedName group) {
         ClusterImage current = images.get();
         if (current.slots().isEmpty()) {
-            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "group/" + group, "The cluster is not formed yet. Try again.")
+            throw Fault.of(
+                            ErrorCode.SHARD_UNAVAILABLE,
+                            "group/" + group.name(),
+                            "The cluster is not formed yet. Try again.")
                     .asException();
         }
         return current.homeShard(group);

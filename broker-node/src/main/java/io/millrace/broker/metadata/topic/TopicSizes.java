@@ -4,6 +4,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.replication.TopicStatus;
 import io.millrace.replication.shard.Shard;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ public final class TopicSizes {
      * @param bytes that are stored, of one replica
      * @param appended records appended between two samples, if this broker led their partitions at both
      */
-    public record Size(String topic, long records, long bytes, long appended) {}
+    public record Size(QualifiedName topic, long records, long bytes, long appended) {}
 
     /** The part of a topic in one shard. */
     private record Part(int shard, UUID topic) {}
@@ -52,8 +53,8 @@ public final class TopicSizes {
     }
 
     /**
-     * Returns the present sizes. Does not block. Topics of other protocols are left out until they have a record, since a
-     * front-end may create thousands of them.
+     * Returns the present sizes. Does not block. It leaves out some topics without records: see
+     * {@link Topic#hasLazyMetrics}.
      */
     public List<Size> look() {
         ClusterImage image = partitions.image();
@@ -66,7 +67,7 @@ public final class TopicSizes {
                 ledNow.add(id);
                 for (TopicStatus one : shard.topics()) {
                     Topic topic = image.topic(one.topic());
-                    if (one.ends() == 0 && (topic == null || topic.isForeign())) {
+                    if (one.ends() == 0 && (topic == null || topic.hasLazyMetrics())) {
                         continue;
                     }
                     endsNow.put(new Part(id, one.topic()), one.ends());
@@ -88,7 +89,8 @@ public final class TopicSizes {
         stored.forEach((id, sum) -> {
             Topic topic = image.topic(id);
             if (topic != null) {
-                sizes.add(new Size(topic.name(), sum.records(), sum.bytes(), appendedNow.getOrDefault(id, 0L)));
+                sizes.add(
+                        new Size(topic.qualifiedName(), sum.records(), sum.bytes(), appendedNow.getOrDefault(id, 0L)));
             }
         });
         return sizes;

@@ -10,13 +10,13 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
-import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.broker.metadata.image.TopicQuantities;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Bounds;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -130,7 +130,7 @@ public record Topics(
         throwIf(TopicConfig.fault(resource, config, limits.maxBatchBytes()));
         return new NewTopic(
                 newId(),
-                "",
+                caller.namespace(),
                 request.name(),
                 count,
                 request.replication() == 0 ? metadata.image().replication() : request.replication(),
@@ -217,7 +217,7 @@ public record Topics(
         }
         LOG.info(
                 "Topic {} is there: {} partitions, id {}",
-                topic.name(),
+                topic.qualifiedName(),
                 topic.partitions().size(),
                 topic.id());
     }
@@ -248,7 +248,7 @@ public record Topics(
             drop(shard, topic, deadlineNanos);
         }
         metadata.gone(topic.id());
-        LOG.info("Topic {} is gone, id {}", topic.name(), topic.id());
+        LOG.info("Topic {} is gone, id {}", topic.qualifiedName(), topic.id());
     }
 
     /** Deletes the topic's partitions in several commands. After a timeout the next attempt continues from there. */
@@ -303,7 +303,7 @@ public record Topics(
                 LOG.info(
                         "Partition {} of topic {} begins at {} now, on request",
                         number,
-                        topic.name(),
+                        topic.qualifiedName(),
                         trimmed.logStart());
                 return trimmed.logStart();
             }
@@ -333,7 +333,7 @@ public record Topics(
     /** As {@link #alter(Caller, String, Map, List, boolean)}, also for settings of another protocol. */
     public Topic alter(Caller caller, String name, TopicChanges.Settings wanted, boolean validateOnly) {
         caller.requireTopic(Operation.ALTER_CONFIGS, name);
-        Topic topic = partitions.topic(Caller.BROKER, name);
+        Topic topic = partitions.topic(Caller.BROKER.in(caller.namespace()), name);
         Map<String, String> set = TopicQuantities.plain(wanted.set());
         throwIf(TopicConfig.fault(topic.resource(), set, limits.maxBatchBytes()));
         throwIf(TopicConfig.unknownKey(topic.resource(), List.copyOf(wanted.reset())));
@@ -395,7 +395,7 @@ public record Topics(
                 }
             } catch (FaultException e) {
                 unfinished++;
-                LOG.warn("Topic {} stays {}: {}", topic.name(), topic.state(), e.getMessage());
+                LOG.warn("Topic {} stays {}: {}", topic.qualifiedName(), topic.state(), e.getMessage());
             }
         }
         return unfinished;

@@ -69,17 +69,21 @@ public final class DeadLetters {
 
     /** Copies the current dead messages. A fault is logged, and the rest of the queue is left for the next call. */
     public synchronized void copy(long timeoutNanos) {
-        copied.in(partitions.image().topics()).forEach(topic -> copy(topic.id(), timeoutNanos));
+        copied.in(partitions.image().topics()).forEach(topic -> copy(topic, timeoutNanos));
     }
 
     /** Does the same for the queues of one topic. */
     public synchronized void copy(UUID id, long timeoutNanos) {
         Topic topic = partitions.image().topic(id);
         if (topic != null) {
-            topic.queues().values().stream()
-                    .filter(DeadLetters::hasTarget)
-                    .forEach(queue -> copy(new Named(topic, queue), timeoutNanos));
+            copy(topic, timeoutNanos);
         }
+    }
+
+    private void copy(Topic topic, long timeoutNanos) {
+        topic.queues().values().stream()
+                .filter(DeadLetters::hasTarget)
+                .forEach(queue -> copy(new Named(topic, queue), timeoutNanos));
     }
 
     /** Whether a queue of a topic has a dead-letter topic. Any thread; does not block. */
@@ -100,7 +104,9 @@ public final class DeadLetters {
     private void copy(Named known, long timeoutNanos) {
         QueueEntry queue = known.queue();
         try {
-            Topic to = partitions.topic(Caller.BROKER, queue.settings().deadLetterTopic());
+            Topic to = partitions.topic(
+                    Caller.BROKER.in(known.topic().namespace()),
+                    queue.settings().deadLetterTopic());
             for (int number : QueueAdmin.numbers(known, -1)) {
                 int target = number % to.partitions().size();
                 if (isLedHere(to, target)) {
@@ -111,7 +117,7 @@ public final class DeadLetters {
         } catch (FaultException e) {
             String problem = String.valueOf(e.getMessage());
             if (!problem.equals(problems.put(queue.id(), problem))) {
-                LOG.warn("Dead messages of queue {} stay where they are: {}", queue.name(), problem);
+                LOG.warn("Dead messages of queue {} stay where they are: {}", known.qualifiedName(), problem);
             }
         }
     }
@@ -179,18 +185,15 @@ public final class DeadLetters {
         if (letters.isEmpty()) {
             return List.of();
         }
-        List<Placed> placed = publisher.publish(Caller.BROKER, to.name(), letters, null, deadlineNanos);
+        List<Placed> placed =
+                publisher.publish(Caller.BROKER.in(to.namespace()), to.name(), letters, null, deadlineNanos);
         List<Long> copied = new ArrayList<>();
         for (int i = 0; i < placed.size(); i++) {
             Fault fault = placed.get(i).fault();
             if (fault == null) {
                 copied.add(offsets.get(i));
             } else {
-                LOG.debug(
-                        "The dead message at {} of queue {} stays: {}",
-                        offsets.get(i),
-                        known.queue().name(),
-                        fault);
+                LOG.debug("The dead message at {} of queue {} stays: {}", offsets.get(i), known.qualifiedName(), fault);
             }
         }
         return copied;

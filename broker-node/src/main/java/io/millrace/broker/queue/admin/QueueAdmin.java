@@ -7,11 +7,12 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.error.ErrorCode;
@@ -60,7 +61,11 @@ public record QueueAdmin(
     private static final int FARTHEST_AHEAD = 100_000;
 
     /** A queue and its topic. */
-    public record Named(Topic topic, QueueEntry queue) {}
+    public record Named(Topic topic, QueueEntry queue) {
+        public QualifiedName qualifiedName() {
+            return topic.namespace().qualify(queue.name());
+        }
+    }
 
     /**
      * The state of a queue on a partition.
@@ -76,6 +81,16 @@ public record QueueAdmin(
 
     public Named create(
             Caller caller, String name, String topicName, boolean fromStart, Settings settings, long deadlineNanos) {
+        checkNew(caller, name, topicName, settings);
+        Topic topic = partitions.topic(caller, topicName);
+        QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings);
+        metadata.put(topic.id(), queue);
+        finishCreation(topic, queue, deadlineNanos);
+        return get(Caller.BROKER.in(caller.namespace()), name);
+    }
+
+    /** Checks the rights, the name and the settings for a new queue. */
+    void checkNew(Caller caller, String name, String topicName, Settings settings) {
         caller.require(Operation.CREATE, Resource.queue(name));
         caller.requireTopic(Operation.READ, topicName);
         throwIf(TopicName.queueFault(name));
@@ -84,19 +99,17 @@ public record QueueAdmin(
                     Formats.SECOND, metadata.image(), "A queue name with other characters than a-z A-Z 0-9 . _ -");
         }
         throwIf(fault(name, settings));
-        Topic topic = partitions.topic(caller, topicName);
-        checkDeadLetters(caller, topic, name, settings);
-        QueueEntry queue = new QueueEntry(
-                new UUID(random.nextLong(), random.nextLong()), name, QueueEntry.State.CREATING, fromStart, settings);
-        metadata.put(topic.id(), queue);
-        finishCreation(topic, queue, deadlineNanos);
-        return get(Caller.BROKER, name);
+        checkDeadLetters(caller, topicName, name, settings);
+    }
+
+    UUID newId() {
+        return new UUID(random.nextLong(), random.nextLong());
     }
 
     private void finishCreation(Topic topic, QueueEntry queue, long deadlineNanos) {
         onShards(topic, queue, new QueueChange.Attach(queue.atStart()), deadlineNanos);
         metadata.put(topic.id(), queue.withState(QueueEntry.State.LIVE));
-        LOG.info("Queue {} is there, on topic {}, id {}", queue.name(), topic.name(), queue.id());
+        LOG.info("Queue {} is there, on topic {}, id {}", queue.name(), topic.qualifiedName(), queue.id());
     }
 
     void onShards(Topic topic, QueueEntry queue, QueueChange change, long deadlineNanos) {
@@ -121,13 +134,14 @@ public record QueueAdmin(
     /** Returns a queue by its name. Faults: INVALID_QUEUE_NAME, UNKNOWN_QUEUE. */
     public Named get(Caller caller, String name) {
         caller.require(Operation.DESCRIBE, Resource.queue(name));
-        Topic topic = QueueDispatch.topic(partitions, name);
+        Topic topic = QueueDispatch.topic(partitions, caller.qualify(name));
         return new Named(topic, Objects.requireNonNull(topic.queues().get(name)));
     }
 
-    /** Returns all queues, sorted by name. */
+    /** Returns the queues of the caller's namespace, sorted by name. */
     public List<Named> all(Caller caller) {
         return partitions.image().topics().withQueues().stream()
+                .filter(topic -> topic.namespace().equals(caller.namespace()))
                 .flatMap(topic -> topic.queues().values().stream().map(queue -> new Named(topic, queue)))
                 .filter(named -> caller.may(
                         Operation.DESCRIBE, Resource.queue(named.queue().name())))
@@ -139,7 +153,7 @@ public record QueueAdmin(
         caller.require(Operation.ALTER, Resource.queue(name));
         Named known = get(caller, name);
         throwIf(fault(name, settings));
-        checkDeadLetters(caller, known.topic(), name, settings);
+        checkDeadLetters(caller, known.topic().name(), name, settings);
         if (settings.leaseMillis() != known.queue().settings().leaseMillis()) {
             throw Fault.of(
                             ErrorCode.INVALID_CONFIG,
@@ -151,8 +165,8 @@ public record QueueAdmin(
         return get(caller, name);
     }
 
-    private void checkDeadLetters(Caller caller, Topic topic, String queue, Settings settings) {
-        if (settings.deadLetterTopic().equals(topic.name())) {
+    private void checkDeadLetters(Caller caller, String topic, String queue, Settings settings) {
+        if (settings.deadLetterTopic().equals(topic)) {
             throw invalid(
                             QueueEntry.resource(queue),
                             "The dead_letter_topic is another one than the queue's: it would hand out its dead"
@@ -166,7 +180,7 @@ public record QueueAdmin(
     }
 
     /** Returns why a queue cannot have these settings; null: it can. */
-    static @Nullable Fault fault(String queue, Settings settings) {
+    private static @Nullable Fault fault(String queue, Settings settings) {
         String resource = QueueEntry.resource(queue);
         if (settings.leaseMillis() < 1_000 || settings.leaseMillis() > LONGEST_MILLIS) {
             return invalid(resource, "lease_millis is from 1,000 to 43,200,000 (12 hours).");
@@ -195,11 +209,19 @@ public record QueueAdmin(
     public void delete(Caller caller, String name, boolean force, long deadlineNanos) {
         caller.require(Operation.DELETE, Resource.queue(name));
         Named known = get(caller, name);
-        long dead = force
-                ? 0
-                : standings(known).stream()
-                        .mapToLong(standing -> standing.mark().counts().dead())
-                        .sum();
+        if (!force) {
+            requireNoDead(known);
+        }
+        QueueEntry deleting = known.queue().withState(QueueEntry.State.DELETING);
+        metadata.put(known.topic().id(), deleting);
+        finishDeletion(known.topic(), deleting, deadlineNanos);
+    }
+
+    /** Throws QUEUE_NOT_EMPTY if a queue has dead messages. */
+    void requireNoDead(Named known) {
+        long dead = standings(known).stream()
+                .mapToLong(standing -> standing.mark().counts().dead())
+                .sum();
         if (dead > 0) {
             throw Fault.of(
                             ErrorCode.QUEUE_NOT_EMPTY,
@@ -207,15 +229,12 @@ public record QueueAdmin(
                             "The queue has " + dead + " dead messages. Redrive them, or delete it by force.")
                     .asException();
         }
-        QueueEntry deleting = known.queue().withState(QueueEntry.State.DELETING);
-        metadata.put(known.topic().id(), deleting);
-        finishDeletion(known.topic(), deleting, deadlineNanos);
     }
 
     private void finishDeletion(Topic topic, QueueEntry queue, long deadlineNanos) {
         onShards(topic, queue, new QueueChange.Detach(), deadlineNanos);
         metadata.remove(topic.id(), queue.id());
-        LOG.info("Queue {} is gone, id {}", queue.name(), queue.id());
+        LOG.info("Queue {} is gone, id {}", topic.namespace().qualify(queue.name()), queue.id());
     }
 
     /** Finishes interrupted creations and deletions. A fault is logged, and the queue is left for the next call. */
@@ -236,7 +255,7 @@ public record QueueAdmin(
                     finishDeletion(known.topic(), queue, deadline);
                 }
             } catch (FaultException e) {
-                LOG.warn("Queue {} stays {}: {}", queue.name(), queue.state(), e.getMessage());
+                LOG.warn("Queue {} stays {}: {}", known.qualifiedName(), queue.state(), e.getMessage());
             }
         }
     }

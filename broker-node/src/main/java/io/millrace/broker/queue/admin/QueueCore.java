@@ -3,4 +3,4 @@ package io.millrace.broker.queue.admin;
 import io.millrace.broker.queue.QueueDispatch;
 
 /** The parts of the broker that manage and deliver work queues. */
-public record QueueCore(QueueAdmin admin, QueueDispatch dispatch, DeadLetters deadLetters) {}
+public record QueueCore(QueueAdmin admin, QueueDeclares declares, QueueDispatch dispatch, DeadLetters deadLetters) {}

@@ -3,74 +3,105 @@ package io.millrace.broker.queue.admin;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.image.TopicName;
 import io.millrace.broker.metadata.replica.SharedChanges;
-import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import java.util.UUID;
+import io.millrace.error.FaultException;
 import java.util.concurrent.CompletableFuture;
-import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.Executor;
 
 /**
  * Creates and deletes queues that have a topic of their own, each by one command. The queue can be used at once, and
- * the leader of its shard creates the partition: see {@link io.millrace.broker.metadata.topic.LedTopics}. Thread safe.
- * Nothing blocks: futures fail with a {@link io.millrace.error.FaultException}.
+ * the leader of its shard creates the partition: see {@link io.millrace.broker.metadata.topic.LedTopics}. A cluster with
+ * formats 1 needs several steps. Thread safe; nothing blocks. A {@link FaultException} is thrown for a bad request, and
+ * fails the future otherwise.
+ *
+ * @param calls runs the steps, which block
  */
-public record QueueDeclares(Topics topics, SharedChanges changes, RandomGenerator random) {
-
-    /** Whether the cluster writes the formats that this needs. */
-    public boolean isPossible() {
-        return image().formats() >= Formats.SECOND;
-    }
-
-    private ClusterImage image() {
-        return topics.metadata().image();
-    }
-
+public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges changes, Executor calls) {
     /**
      * Creates a queue that begins at the start of its new topic. Fails with QUEUE_ALREADY_EXISTS where there is a queue
      * of this name.
      *
      * @param wanted has one partition
      */
-    public CompletableFuture<MetadataChange> declare(
-            Caller caller, Topics.Request wanted, String name, Settings settings) {
+    public CompletableFuture<Named> declare(
+            Caller caller, Topics.Request wanted, String name, Settings settings, long deadlineNanos) {
         caller.requireTopic(Operation.CREATE, wanted.name());
-        caller.require(Operation.CREATE, Resource.queue(name));
-        throwIf(TopicName.queueFault(name));
-        throwIf(QueueAdmin.fault(name, settings));
-        NewTopic topic = topics.checked(caller, wanted);
-        QueueEntry queue = new QueueEntry(
-                new UUID(random.nextLong(), random.nextLong()), name, QueueEntry.State.LIVE, true, settings);
-        return changes.declare(topic, queue);
-    }
-
-    /** Whether a queue is the only one of a topic with one partition. Only then it can be dropped. */
-    public boolean isAlone(Topic topic) {
-        return isPossible()
-                && topic.state() == Topic.State.LIVE
-                && topic.partitions().size() == 1
-                && topic.queues().size() == 1;
-    }
-
-    /** Deletes a queue with its messages and its topic. The queue's name is then free. */
-    public CompletableFuture<MetadataChange> drop(Caller caller, Topic topic, QueueEntry queue) {
-        caller.requireTopic(Operation.DELETE, topic.name());
-        caller.require(Operation.DELETE, Resource.queue(queue.name()));
-        return changes.drop(topic.id(), queue.id());
-    }
-
-    private static void throwIf(@Nullable Fault fault) {
-        if (fault != null) {
-            throw fault.asException();
+        admin.checkNew(caller, name, wanted.name(), settings);
+        if (!isOneCommand()) {
+            return CompletableFuture.supplyAsync(
+                    () -> createInSteps(caller, wanted, name, settings, deadlineNanos), calls);
         }
+        NewTopic topic = topics.checked(caller, wanted).forQueue();
+        QueueEntry queue = new QueueEntry(admin.newId(), name, QueueEntry.State.LIVE, true, settings);
+        return changes.declare(topic, queue).thenApply(done -> declared(topic, queue));
+    }
+
+    private boolean isOneCommand() {
+        return topics.metadata().image().formats() >= Formats.SECOND;
+    }
+
+    private Named declared(NewTopic wanted, QueueEntry queue) {
+        Topic topic = topics.metadata().image().topic(wanted.id());
+        if (topic == null) {
+            throw Fault.of(
+                            ErrorCode.UNKNOWN_QUEUE,
+                            queue.resource(),
+                            "The queue was created, and deleted again by another client.")
+                    .asException();
+        }
+        return new Named(topic, queue);
+    }
+
+    private Named createInSteps(
+            Caller caller, Topics.Request topic, String name, Settings settings, long deadlineNanos) {
+        if (topics.metadata().image().queueTopic(caller.qualify(name)) != null) {
+            throw Fault.of(ErrorCode.QUEUE_ALREADY_EXISTS, QueueEntry.resource(name), "A queue of this name exists.")
+                    .asException();
+        }
+        topics.create(caller, topic, false, deadlineNanos);
+        try {
+            return admin.create(caller, name, topic.name(), true, settings, deadlineNanos);
+        } catch (FaultException e) {
+            topics.delete(Caller.BROKER.in(caller.namespace()), topic.name(), deadlineNanos);
+            throw e;
+        }
+    }
+
+    /**
+     * Deletes a queue with its topic and all its messages. The queue's name is then free. Faults: also INVALID_REQUEST,
+     * where the topic has other queues.
+     *
+     * @param force deletes the queue even if it has dead messages
+     */
+    public CompletableFuture<?> drop(Caller caller, Named known, boolean force, long deadlineNanos) {
+        Topic topic = known.topic();
+        caller.require(Operation.DELETE, Resource.queue(known.queue().name()));
+        caller.requireTopic(Operation.DELETE, topic.name());
+        if (!force) {
+            admin.requireNoDead(known);
+        }
+        if (topic.queues().values().stream()
+                .anyMatch(other -> !other.id().equals(known.queue().id()))) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            known.queue().resource(),
+                            "Nothing is deleted: topic " + topic.name()
+                                    + " has other queues. Delete the queue without its topic.")
+                    .asException();
+        }
+        return isOneCommand()
+                        && topic.state() == Topic.State.LIVE
+                        && topic.partitions().size() == 1
+                ? changes.drop(topic.id(), known.queue().id())
+                : CompletableFuture.runAsync(() -> topics.delete(caller, topic.name(), deadlineNanos), calls);
     }
 }

@@ -2,6 +2,7 @@ package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.admin.QueueAdmin.Standing;
 import io.millrace.replication.PartitionStatus;
@@ -24,12 +25,11 @@ public record QueueSizes(QueueAdmin queues, int self) {
      * @param pending messages that are not done
      * @param dead dead messages
      */
-    public record Size(String queue, long pending, long dead) {}
+    public record Size(QualifiedName queue, long pending, long dead) {}
 
     /**
      * Returns the present sizes. Reads the index only for partitions that have ever had a record, and does not wait for
-     * other brokers. Queues of other protocols are left out until they have a message, since a front-end may create
-     * thousands of them.
+     * other brokers. It leaves out some queues without messages: see {@link Topic#hasLazyMetrics}.
      */
     public List<Size> look() {
         List<Size> sizes = new ArrayList<>();
@@ -38,7 +38,7 @@ public record QueueSizes(QueueAdmin queues, int self) {
                     .filter(number -> isWrittenHere(topic, number))
                     .boxed()
                     .toList();
-            if (!written.isEmpty() || !topic.isForeign()) {
+            if (!written.isEmpty() || !topic.hasLazyMetrics()) {
                 topic.queues().values().forEach(queue -> sizes.add(size(new Named(topic, queue), written)));
             }
         }
@@ -64,6 +64,6 @@ public record QueueSizes(QueueAdmin queues, int self) {
                 dead += standing.mark().counts().dead();
             }
         }
-        return new Size(queue.queue().name(), pending, dead);
+        return new Size(queue.qualifiedName(), pending, dead);
     }
 }

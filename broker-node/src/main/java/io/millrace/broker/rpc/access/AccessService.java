@@ -11,6 +11,7 @@ import io.millrace.broker.access.User;
 import io.millrace.broker.login.AccessAdmin;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.UnreadyClients;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Unary;
@@ -101,6 +102,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
                                     : user.roles().stream().sorted().toList())
                     .setAdministrator(caller.access() != null && caller.isAdministrator())
                     .setSecured(logins.isRequired())
+                    .setNamespace(caller.namespace().name())
                     .build();
         });
     }
@@ -141,7 +143,8 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
                             request.hasAdministrator() ? request.getAdministrator() : null,
                             request.getAddRolesList(),
                             request.getRemoveRolesList(),
-                            request.hasCertificatesSinceMillis() ? request.getCertificatesSinceMillis() : null));
+                            request.hasCertificatesSinceMillis() ? request.getCertificatesSinceMillis() : null,
+                            request.hasNamespace() ? new Namespace(request.getNamespace()) : null));
             return AlterUserResponse.newBuilder()
                     .setUser(AccessWire.user(user, tokens(user)))
                     .build();
@@ -214,10 +217,11 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     @Override
     public void changeRules(ChangeRulesRequest request, StreamObserver<ChangeRulesResponse> observer) {
         Unary.answer(observer, errors, () -> {
+            Caller caller = Callers.current();
             admin.changeRules(
-                    Callers.current(),
-                    request.getAddList().stream().map(AccessWire::rule).toList(),
-                    request.getRemoveList().stream().map(AccessWire::rule).toList());
+                    caller,
+                    AccessWire.rules(request.getAddList(), caller.namespace()),
+                    AccessWire.rules(request.getRemoveList(), caller.namespace()));
             return ChangeRulesResponse.getDefaultInstance();
         });
     }
@@ -226,7 +230,8 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     public void listRules(ListRulesRequest request, StreamObserver<ListRulesResponse> observer) {
         Unary.answer(observer, errors, () -> {
             ListRulesResponse.Builder response = ListRulesResponse.newBuilder();
-            admin.rules(Callers.current()).forEach(rule -> response.addRules(AccessWire.rule(rule)));
+            Caller caller = Callers.current();
+            admin.rules(caller).forEach(rule -> response.addRules(AccessWire.rule(rule, caller.namespace())));
             return response.build();
         });
     }
@@ -242,7 +247,8 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
             ExplainAccessResponse.Builder response =
                     ExplainAccessResponse.newBuilder().setAllowed(decision.isAllowed());
             if (decision.decisive() != null) {
-                response.setRule(AccessWire.rule(decision.decisive()));
+                response.setRule(
+                        AccessWire.rule(decision.decisive(), Callers.current().namespace()));
             }
             return response.setAdministrator(decision.isAllowed() && decision.decisive() == null)
                     .build();

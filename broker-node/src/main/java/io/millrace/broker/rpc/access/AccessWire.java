@@ -6,6 +6,7 @@ import io.millrace.broker.access.Rule;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.login.UnreadyClients;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
@@ -15,6 +16,7 @@ import io.millrace.v1.LoginMethod;
 import io.millrace.v1.TokenDescription;
 import io.millrace.v1.UnreadyReason;
 import io.millrace.v1.UserDescription;
+import java.util.List;
 
 /** Converts users, tokens and rules to and from messages. */
 final class AccessWire {
@@ -40,6 +42,7 @@ final class AccessWire {
                 .setAdministrator(user.isAdministrator())
                 .setHasPassword(user.hasPassword())
                 .setTokens(tokens)
+                .setNamespace(user.namespace().name())
                 .setCertificatesSinceMillis(user.certificatesSinceMillis())
                 .build();
     }
@@ -76,8 +79,13 @@ final class AccessWire {
                 .build();
     }
 
-    static AccessRule rule(Rule rule) {
+    /** @param current the namespace of the call */
+    static AccessRule rule(Rule rule, Namespace current) {
+        boolean isImplied = rule.namespace().equals(current)
+                || rule.kind() == Resource.Kind.CLUSTER
+                || rule.kind() == Resource.Kind.NAMESPACE;
         return AccessRule.newBuilder()
+                .setNamespace(isImplied ? "" : rule.namespace().name())
                 .setDeny(rule.effect() == Rule.Effect.DENY)
                 .setSubject(rule.subject())
                 .setAddress(rule.address().equals(Rule.ANY) ? "" : rule.address())
@@ -88,11 +96,16 @@ final class AccessWire {
                 .build();
     }
 
-    static Rule rule(AccessRule rule) {
+    static List<Rule> rules(List<AccessRule> rules, Namespace current) {
+        return rules.stream().map(rule -> rule(rule, current)).toList();
+    }
+
+    private static Rule rule(AccessRule rule, Namespace current) {
         return new Rule(
                 rule.getDeny() ? Rule.Effect.DENY : Rule.Effect.ALLOW,
                 rule.getSubject(),
                 rule.getAddress().isEmpty() ? Rule.ANY : rule.getAddress(),
+                rule.getNamespace().isEmpty() ? current : new Namespace(rule.getNamespace()),
                 kind(rule.getKind()),
                 rule.getName(),
                 rule.getPrefix(),

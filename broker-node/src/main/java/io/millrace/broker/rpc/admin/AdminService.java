@@ -170,7 +170,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> responses) {
         Unary.answer(responses, errors, () -> {
             Caller caller = Callers.current();
-            List<Topic> visible = metadata.image().topicsByName().stream()
+            List<Topic> visible = metadata.image().topicsByName(caller.namespace()).stream()
                     .filter(topic -> caller.may(Operation.DESCRIBE, Resource.topic(topic.name())))
                     .toList();
             TopicPage page = TopicPage.of(visible, request);
@@ -197,7 +197,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
     /** Returns the shards of the requested partitions; none if the answer is an error. */
     private Set<Integer> shards(DescribeTopicRequest request) {
-        Topic topic = metadata.image().topic(request.getName());
+        Topic topic = metadata.image().topic(Callers.current().qualify(request.getName()));
         return topic == null || !Callers.current().may(Operation.DESCRIBE, Resource.topic(topic.name()))
                 ? Set.of()
                 : topic.partitions().stream().map(Topic.Partition::shard).collect(Collectors.toSet());
@@ -363,11 +363,14 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     /** Whether the caller may describe the topic, group or queue of a series. */
     private static boolean sees(Caller caller, History.Name name) {
         String kind = name.figure().substring(0, Math.max(0, name.figure().indexOf('.')));
-        return !name.of().isEmpty()
+        return !name.of().name().isEmpty()
                 && switch (kind) {
-                    case "topic" -> caller.may(Operation.DESCRIBE, Resource.topic(name.of()));
-                    case "group" -> caller.may(Operation.DESCRIBE, Resource.group(name.of()));
-                    case "queue" -> caller.may(Operation.DESCRIBE, Resource.queue(name.of()));
+                    case "topic" ->
+                        caller.may(Operation.DESCRIBE, Resource.topic(name.of().name()));
+                    case "group" ->
+                        caller.may(Operation.DESCRIBE, Resource.group(name.of().name()));
+                    case "queue" ->
+                        caller.may(Operation.DESCRIBE, Resource.queue(name.of().name()));
                     default -> false;
                 };
     }
@@ -383,7 +386,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     caller,
                     name -> (seesAll || sees(caller, name))
                             && (figures.isEmpty() || figures.contains(name.figure()))
-                            && (of.isEmpty() || of.contains(name.of())),
+                            && (of.isEmpty() || of.contains(name.of().name())),
                     request.getSamples());
             ReadHistoryResponse.Builder response = ReadHistoryResponse.newBuilder()
                     .setBroker(brokerId)
@@ -392,7 +395,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             for (History.Series series : look.series()) {
                 HistorySeries.Builder one = response.addSeriesBuilder()
                         .setFigure(series.name().figure())
-                        .setOf(series.name().of());
+                        .setOf(series.name().of().name());
                 for (double value : series.values()) {
                     one.addValues(value);
                 }

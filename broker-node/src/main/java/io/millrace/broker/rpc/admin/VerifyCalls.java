@@ -4,6 +4,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
@@ -44,6 +45,7 @@ public record VerifyCalls(Verification verification, Partitions partitions, Erro
 
     /** Sends the progress and the results to the client. */
     private final class Telling implements Verification.Listener {
+        private final Namespace namespace = Callers.current().namespace();
         private final ServerCallStreamObserver<VerifyReplicasResponse> responses;
 
         Telling(ServerCallStreamObserver<VerifyReplicasResponse> responses) {
@@ -92,7 +94,11 @@ public record VerifyCalls(Verification verification, Partitions partitions, Erro
         @Override
         public String topic(UUID id) {
             Topic known = partitions.image().topic(id);
-            return known == null ? id.toString() : known.name();
+            return known == null
+                    ? id.toString()
+                    : known.namespace().equals(namespace)
+                            ? known.name()
+                            : known.qualifiedName().toString();
         }
 
         @Override

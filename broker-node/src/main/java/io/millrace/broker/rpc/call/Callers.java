@@ -16,6 +16,8 @@ import io.millrace.broker.access.Credential;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.UnreadyClients;
+import io.millrace.broker.metadata.topic.NamespaceAdmin;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
@@ -23,15 +25,17 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.tls.BrokerUri;
 import io.millrace.v1.AccessServiceGrpc;
+import io.millrace.v1.NamespaceServiceGrpc;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Identifies the caller of each call, and refuses calls without a login where the broker requires one. Thread safe. */
+/** Identifies the caller and the namespace of each call, and refuses calls without a login where the broker requires one. Thread safe. */
 public final class Callers implements ServerInterceptor {
     private static final Context.Key<Caller> KEY = Context.keyWithDefault("millrace-caller", Caller.UNKNOWN);
     private static final Attributes.Key<ClientCertificate> CERTIFICATE = Attributes.Key.create("millrace-certificate");
@@ -42,10 +46,13 @@ public final class Callers implements ServerInterceptor {
 
     private static final String LOGIN_METHOD =
             AccessServiceGrpc.getLoginMethod().getFullMethodName();
+    private static final String LOGOUT_METHOD =
+            AccessServiceGrpc.getLogoutMethod().getFullMethodName();
     private static final String WHO_AM_I = AccessServiceGrpc.getWhoAmIMethod().getFullMethodName();
     private static final String HEALTH = "grpc.health.";
 
     private final Logins logins;
+    private final NamespaceAdmin namespaces;
     private final Predicate<ClientCertificate> isMember;
     private final Errors errors;
     private final UnreadyCalls unready;
@@ -59,6 +66,7 @@ public final class Callers implements ServerInterceptor {
      */
     public Callers(
             Logins logins,
+            NamespaceAdmin namespaces,
             Predicate<ClientCertificate> isMember,
             Errors errors,
             UnreadyClients unready,
@@ -66,6 +74,7 @@ public final class Callers implements ServerInterceptor {
         this.pending = pending;
         this.unready = new UnreadyCalls(unready);
         this.logins = logins;
+        this.namespaces = namespaces;
         this.isMember = isMember;
         this.errors = errors;
     }
@@ -115,6 +124,7 @@ public final class Callers implements ServerInterceptor {
                 throw Fault.of(ErrorCode.UNAUTHENTICATED, "", "The broker requires a login, and the call has none.")
                         .asException();
             }
+            caller = inNamespace(caller, method, headers.get(Origin.NAMESPACE));
         } catch (FaultException e) {
             Fault fault = isStarting && e.fault().code() == ErrorCode.UNAUTHENTICATED
                     ? Fault.of(
@@ -141,6 +151,20 @@ public final class Callers implements ServerInterceptor {
         return caller.user().isEmpty() || call.getMethodDescriptor().getType() == MethodType.UNARY
                 ? listener
                 : followed(new OpenStream(caller, login, CallReset.ofCurrentCall()), listener);
+    }
+
+    /** @param requested null: the client names no namespace */
+    private Caller inNamespace(Caller caller, String method, @Nullable String requested) {
+        if (requested == null || (logins.isRequired() && caller.user().isEmpty())) {
+            return caller;
+        }
+        Namespace namespace = new Namespace(requested);
+        // These calls use no name within the namespace. So a client can create its own namespace, or log in before
+        // that.
+        boolean isOutside = method.startsWith(NamespaceServiceGrpc.SERVICE_NAME)
+                || method.equals(LOGIN_METHOD)
+                || method.equals(LOGOUT_METHOD);
+        return isOutside ? caller.in(namespace.checked()) : namespaces.enter(caller, namespace);
     }
 
     private static ClientCertificate certificate(ServerCall<?, ?> call) {
@@ -229,5 +253,10 @@ public final class Callers implements ServerInterceptor {
      */
     public static Caller current() {
         return KEY.get();
+    }
+
+    /** Runs a task of the current call as another caller. Calls to other brokers are made for that caller, too. */
+    public static <V> V as(Caller caller, Supplier<V> task) {
+        return Origin.within(Origin.in(Context.current().withValue(KEY, caller), caller, null), task);
     }
 }

@@ -72,6 +72,22 @@ public abstract class ClientStream<Q, A> implements StreamObserver<Q> {
         }
     }
 
+    /** Whether the stream is open, and the client has read its answers. */
+    public final boolean isReading() {
+        synchronized (lock) {
+            return !isEnded && responses.isReady();
+        }
+    }
+
+    /** Reads the next request, unless the stream has ended. */
+    protected final void requestOne() {
+        synchronized (lock) {
+            if (!isEnded) {
+                responses.request(1);
+            }
+        }
+    }
+
     /** Sends a response, unless the stream has ended. */
     protected final void send(A response) {
         synchronized (lock) {

@@ -125,8 +125,8 @@ public final class Errors {
                     INVALID_QUEUE_NAME -> Status.INVALID_ARGUMENT;
             case NOT_AUTHORIZED -> Status.PERMISSION_DENIED;
             case UNAUTHENTICATED -> Status.UNAUTHENTICATED;
-            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_QUEUE -> Status.NOT_FOUND;
-            case TOPIC_ALREADY_EXISTS, QUEUE_ALREADY_EXISTS -> Status.ALREADY_EXISTS;
+            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_QUEUE, UNKNOWN_NAMESPACE -> Status.NOT_FOUND;
+            case TOPIC_ALREADY_EXISTS, QUEUE_ALREADY_EXISTS, NAMESPACE_ALREADY_EXISTS -> Status.ALREADY_EXISTS;
             case OFFSET_OUT_OF_RANGE -> Status.OUT_OF_RANGE;
             case UNSUPPORTED_VERSION,
                     FENCED,
@@ -137,7 +137,8 @@ public final class Errors {
                     EXPECTED_OFFSET_MISMATCH,
                     GROUP_HAS_MEMBERS,
                     LEASE_EXPIRED,
-                    QUEUE_NOT_EMPTY -> Status.FAILED_PRECONDITION;
+                    QUEUE_NOT_EMPTY,
+                    NAMESPACE_NOT_EMPTY -> Status.FAILED_PRECONDITION;
             case NOT_LEADER, SHARD_UNAVAILABLE, STOPPING, TOPIC_NOT_READY, GROUP_NOT_READY, QUEUE_NOT_READY ->
                 Status.UNAVAILABLE;
             case DEADLINE_EXCEEDED -> Status.DEADLINE_EXCEEDED;

@@ -17,8 +17,11 @@ import org.jspecify.annotations.Nullable;
  * stopping. It also counts open calls. Calls of gRPC's own services (health, reflection) are not checked. Thread safe.
  */
 public final class Gate implements ServerInterceptor {
-    /** The protocol version of this broker. A client sends its own version; if it is missing, this one is assumed. */
-    public static final int PROTOCOL = 1;
+    /**
+     * The protocol version of this broker; 2 adds namespaces.
+     * A client sends its own version; if it is missing, this one is assumed.
+     */
+    public static final int PROTOCOL = 2;
 
     static final Metadata.Key<String> PROTOCOL_KEY =
             Metadata.Key.of("millrace-protocol", Metadata.ASCII_STRING_MARSHALLER);

@@ -1,6 +1,8 @@
 package io.millrace.broker.rpc.call;
 
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Answers calls with one request and one response. */
@@ -18,5 +20,19 @@ public final class Unary {
         }
         observer.onNext(response);
         observer.onCompleted();
+    }
+
+    /** Answers when the call's future completes, and needs no thread until then. */
+    public static <A> void answerLater(StreamObserver<A> observer, Errors errors, Supplier<CompletableFuture<A>> call) {
+        Context context = Context.current();
+        var unused = CompletableFuture.completedFuture(call)
+                .thenCompose(Supplier::get)
+                .whenComplete((response, failure) -> context.run(() -> {
+                    if (failure == null) {
+                        answer(observer, errors, () -> response);
+                    } else {
+                        observer.onError(errors.exception(failure));
+                    }
+                }));
     }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.forward.Forwarding;
@@ -26,6 +27,7 @@ import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.Subscription.Start;
@@ -129,16 +131,29 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
 
     @Override
     public void listGroups(ListGroupsRequest request, StreamObserver<ListGroupsResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder();
-            groups.look()
-                    .ledHere(Callers.current(), deadlines.ofCall())
-                    .forEach(one -> response.addGroups(summary(one)));
-            if (forwarding != null && !request.getCoordinatedHere()) {
-                addOthers(response, forwarding.home());
-            }
-            return response.build();
-        });
+        Unary.answer(responses, errors, () -> list(request));
+    }
+
+    /**
+     * Returns the number of groups that a caller sees, at all brokers.
+     *
+     * @throws FaultException SHARD_UNAVAILABLE: a coordinator does not answer
+     */
+    public int count(Caller caller) {
+        ListGroupsResponse all = Callers.as(caller, () -> list(ListGroupsRequest.getDefaultInstance()));
+        if (all.getProblemsCount() > 0) {
+            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", all.getProblems(0)).asException();
+        }
+        return all.getGroupsCount();
+    }
+
+    private ListGroupsResponse list(ListGroupsRequest request) {
+        ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder();
+        groups.look().ledHere(Callers.current(), deadlines.ofCall()).forEach(one -> response.addGroups(summary(one)));
+        if (forwarding != null && !request.getCoordinatedHere()) {
+            addOthers(response, forwarding.home());
+        }
+        return response.build();
     }
 
     private void addOthers(ListGroupsResponse.Builder response, HomeCalls home) {

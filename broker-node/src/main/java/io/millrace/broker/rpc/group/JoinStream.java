@@ -63,9 +63,6 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
     @GuardedBy("lock")
     private int unread;
 
-    @GuardedBy("lock")
-    private boolean owesNext;
-
     /**
      * @param others coordinators at other brokers, for a member whose client can reach only this broker; null: the
      * member receives the coordinator's address
@@ -187,11 +184,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
 
     @Override
     public void next() {
-        synchronized (lock) {
-            if (!isEnded) {
-                responses.request(1);
-            }
-        }
+        requestOne();
     }
 
     @Override
@@ -201,26 +194,14 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
 
     @Override
     public void passBack(JoinResponse response) {
-        synchronized (lock) {
-            if (!isEnded) {
-                responses.onNext(response.hasMoved() ? moved(null) : response);
-                owesNext = true;
-            }
-        }
-        taken();
+        send(response.hasMoved() ? moved(null) : response);
     }
 
-    /** Requests the next message from the relay, once the member has read the previous one. */
     @Override
     protected void taken() {
         StreamRelay<JoinRequest, JoinResponse> elsewhere = relay;
-        boolean isNext;
-        synchronized (lock) {
-            isNext = elsewhere != null && owesNext && !isEnded && responses.isReady();
-            owesNext &= !isNext;
-        }
-        if (isNext && elsewhere != null) {
-            elsewhere.next();
+        if (elsewhere != null) {
+            elsewhere.resume();
         }
     }
 
@@ -246,7 +227,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
         Fault elsewhere = null;
         try {
             if (name != null) {
-                var unused = partitions.shard(partitions.home(name));
+                var unused = partitions.shard(partitions.home(caller.qualify(name)));
             }
         } catch (FaultException e) {
             elsewhere = e.fault();

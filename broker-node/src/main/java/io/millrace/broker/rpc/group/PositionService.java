@@ -142,7 +142,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
 
     /** Adds the partition numbers to a request for all partitions, since each may have another leader. */
     private FetchPositionsRequest named(FetchPositionsRequest request) {
-        Topic topic = partitions.image().topic(request.getTopic());
+        Topic topic = partitions.image().topic(Callers.current().qualify(request.getTopic()));
         return topic == null || request.getPartitionsCount() > 0
                 ? request
                 : request.toBuilder()

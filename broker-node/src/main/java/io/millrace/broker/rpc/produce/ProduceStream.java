@@ -143,7 +143,7 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
             return Map.of();
         }
         Map<Integer, CompletableFuture<ProduceResult>> passed = new HashMap<>();
-        others.byLeader(parts).forEach((broker, indexes) -> {
+        others.byLeader(caller.namespace(), parts).forEach((broker, indexes) -> {
             CompletableFuture<List<ProduceResult>> answered =
                     to.pass(broker, indexes.stream().map(parts::get).toList(), deadlineNanos);
             for (int i = 0; i < indexes.size(); i++) {

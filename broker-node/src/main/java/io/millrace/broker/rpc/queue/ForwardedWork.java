@@ -1,6 +1,5 @@
 package io.millrace.broker.rpc.queue;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.forward.HomeCalls;
 import io.millrace.broker.forward.StreamRelay;
@@ -23,9 +22,6 @@ final class ForwardedWork extends ClientStream<WorkRequest, WorkResponse> implem
 
     /** Null before the Hello. */
     private volatile @Nullable StreamRelay<WorkRequest, WorkResponse> relay;
-
-    @GuardedBy("lock")
-    private boolean owesNext;
 
     ForwardedWork(
             HomeCalls others, int broker, Errors errors, Gate gate, ServerCallStreamObserver<WorkResponse> responses) {
@@ -53,33 +49,20 @@ final class ForwardedWork extends ClientStream<WorkRequest, WorkResponse> implem
 
     @Override
     public void ready() {
-        synchronized (lock) {
-            if (!isEnded) {
-                responses.request(1);
-            }
-        }
+        requestOne();
     }
 
     @Override
     public void passBack(WorkResponse response) {
-        synchronized (lock) {
-            send(response);
-            owesNext = true;
-        }
-        taken();
+        send(response);
     }
 
-    /** Requests the next message from the relay, once the worker has read the previous one. */
     @Override
     protected void taken() {
         StreamRelay<WorkRequest, WorkResponse> open = relay;
-        synchronized (lock) {
-            if (open == null || !owesNext || isEnded || !responses.isReady()) {
-                return;
-            }
-            owesNext = false;
+        if (open != null) {
+            open.resume();
         }
-        open.next();
     }
 
     /** The other broker ends the stream, after it has read the worker's last settlements. */

@@ -2,15 +2,18 @@ package io.millrace.broker.rpc.queue;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.queue.admin.DeadMessages;
 import io.millrace.broker.queue.admin.DelayedMessages;
 import io.millrace.broker.queue.admin.ParkedKeys;
@@ -65,7 +68,9 @@ import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -109,18 +114,26 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void createQueue(CreateQueueRequest request, StreamObserver<CreateQueueResponse> responses) {
-        Unary.answer(
+        Unary.answerLater(
                 responses,
                 errors,
-                () -> CreateQueueResponse.newBuilder()
-                        .setQueue(QueueWire.summary(admin().create(
-                                        Callers.current(),
-                                        request.getQueue(),
-                                        request.getTopic(),
-                                        request.getFromStart(),
-                                        QueueWire.settings(request.getSettings(), QueueEntry.Settings.DEFAULT),
-                                        deadlines.ofCall())))
-                        .build());
+                () -> create(request)
+                        .thenApply(queue -> CreateQueueResponse.newBuilder()
+                                .setQueue(QueueWire.summary(queue))
+                                .build()));
+    }
+
+    private CompletableFuture<Named> create(CreateQueueRequest request) {
+        Caller caller = Callers.current();
+        String name = request.getQueue();
+        QueueEntry.Settings settings = QueueWire.settings(request.getSettings(), QueueEntry.Settings.DEFAULT);
+        if (!request.getCreateTopic()) {
+            return CompletableFuture.completedFuture(admin().create(
+                            caller, name, request.getTopic(), request.getFromStart(), settings, deadlines.ofCall()));
+        }
+        Topics.Request topic = new Topics.Request(
+                request.getTopic().isEmpty() ? name : request.getTopic(), 1, 0, Placement.RANGES, Map.of(), "");
+        return queues.declares().declare(caller, topic, name, settings, deadlines.ofCall());
     }
 
     @Override
@@ -193,10 +206,17 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void deleteQueue(DeleteQueueRequest request, StreamObserver<DeleteQueueResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            admin().delete(Callers.current(), request.getQueue(), request.getForce(), deadlines.ofCall());
-            return DeleteQueueResponse.getDefaultInstance();
-        });
+        Unary.answerLater(
+                responses, errors, () -> delete(request).thenApply(done -> DeleteQueueResponse.getDefaultInstance()));
+    }
+
+    private CompletableFuture<?> delete(DeleteQueueRequest request) {
+        if (request.getDeleteTopic()) {
+            Named known = admin().get(Callers.current(), request.getQueue());
+            return queues.declares().drop(Callers.current(), known, request.getForce(), deadlines.ofCall());
+        }
+        admin().delete(Callers.current(), request.getQueue(), request.getForce(), deadlines.ofCall());
+        return CompletableFuture.completedFuture(true);
     }
 
     @Override

@@ -11,11 +11,15 @@ export class ApiError extends Error {
 const SERVICES = {
   access: 'millrace.v1.AccessService',
   admin: 'millrace.v1.AdminService',
+  namespace: 'millrace.v1.NamespaceService',
   produce: 'millrace.v1.ProduceService',
   fetch: 'millrace.v1.FetchService',
   group: 'millrace.v1.GroupService',
   queue: 'millrace.v1.QueueService',
 };
+
+/** The namespace that the page's address names. Without one the broker takes that of the user. */
+export const NAMESPACE = new URLSearchParams(location.search).get('namespace');
 
 /** Methods that change nothing: they can be asked twice. */
 const READS = /\.(Browse|Describe|Explain|List|Read|Subscribe)/;
@@ -25,6 +29,8 @@ async function send(method, request, broker, signal) {
   // The cookie with the login counts only together with the second header, which other sites cannot send.
   const headers = { 'Content-Type': 'application/json', 'Millrace-Console': '1' };
   if (broker !== undefined && broker >= 0) headers['Millrace-Broker'] = String(broker);
+  // These two services also work with a namespace that is gone, so that the user can choose another one.
+  if (NAMESPACE && service !== 'namespace' && service !== 'access') headers['Millrace-Namespace'] = encodeURIComponent(NAMESPACE);
   for (let isLast = !READS.test(method); ; isLast = true) {
     try {
       return await fetch(`api/${SERVICES[service]}/${name}`, {

@@ -1,6 +1,6 @@
 // Finds the page for an address, and gives it a signal that ends when another one comes.
 import { h } from './dom.js';
-import { LOGIN_NEEDED, call } from './api.js';
+import { LOGIN_NEEDED, NAMESPACE, call } from './api.js';
 import { login } from './login.js';
 import { overview } from './overview.js';
 import { topics, topic } from './topics.js';
@@ -24,6 +24,7 @@ function show() {
     main.replaceChildren(login(() => {
       isLoginNeeded = false;
       showAccount();
+      showNamespaces();
       show(); // the address still names the page that was open
       watch();
     }));
@@ -71,6 +72,24 @@ async function showAccount() {
   }
 }
 
+/** The choice of the namespace, where there is more than one. Another one opens the list of the same kind. */
+const chooser = document.getElementById('namespace');
+chooser.addEventListener('change', () => {
+  const list = document.querySelector('nav a[aria-current]')?.hash ?? '';
+  location.href = `?namespace=${encodeURIComponent(chooser.value)}${list}`;
+});
+async function showNamespaces() {
+  try {
+    const { namespaces, current } = await call('namespace.ListNamespaces');
+    const names = new Set([...namespaces.map((one) => one.name), NAMESPACE || current]);
+    chooser.replaceChildren(...[...names].map((name) => h('option', { value: name }, name)));
+    chooser.value = NAMESPACE || current;
+    chooser.hidden = names.size < 2;
+  } catch {
+    chooser.hidden = true;
+  }
+}
+
 async function logOut() {
   try {
     await call('access.Logout');
@@ -83,12 +102,14 @@ function askLogin() {
   if (isLoginNeeded) return; // several calls of a page notice it
   isLoginNeeded = true;
   account.hidden = true;
+  chooser.hidden = true;
   show();
 }
 
 addEventListener(LOGIN_NEEDED, askLogin);
 addEventListener('hashchange', () => isLoginNeeded || show());
 showAccount();
+showNamespaces();
 show();
 
 const connection = document.getElementById('connection');

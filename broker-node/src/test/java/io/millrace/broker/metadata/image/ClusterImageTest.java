@@ -7,6 +7,8 @@ import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.replica.MetadataCodec;
 import io.millrace.broker.metadata.replica.MetadataRows;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.storage.index.MemoryRows;
@@ -38,7 +40,16 @@ public final class ClusterImageTest {
 
     public static NewTopic topic(long id, String name, int partitions) {
         return new NewTopic(
-                new UUID(2, id), "", name, partitions, 1, Placement.RANGES, Map.of(), Map.of(), List.of(), null);
+                new UUID(2, id),
+                Namespace.DEFAULT,
+                name,
+                partitions,
+                1,
+                Placement.RANGES,
+                Map.of(),
+                Map.of(),
+                List.of(),
+                null);
     }
 
     public static ClusterImage changed(Outcome outcome) {
@@ -77,25 +88,27 @@ public final class ClusterImageTest {
 
     @Test
     void partitionsAreAddedAndReadyOnceTheirShardsHaveThem() {
-        NewTopic wanted =
-                new NewTopic(new UUID(2, 1), "", "a", 2, 1, Placement.MODULO, Map.of(), Map.of(), List.of(), null);
+        NewTopic wanted = new NewTopic(
+                new UUID(2, 1), Namespace.DEFAULT, "a", 2, 1, Placement.MODULO, Map.of(), Map.of(), List.of(), null);
         ClusterImage image = changed(formed(3).create(wanted));
         assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), 5))).isEqualTo(ErrorCode.INVALID_REQUEST);
         image = changed(image.ready(wanted.id()));
         ClusterImage before = image;
         image = changed(TopicChanges.addPartitions(image, wanted.id(), 5));
-        Topic topic = Objects.requireNonNull(image.topic("a"));
+        Topic topic = Objects.requireNonNull(image.topic(Namespace.DEFAULT.qualify("a")));
         assertThat(topic.isGrowing()).isTrue();
         assertThat(topic.shards()).containsExactly(1, 2, 3);
         assertThat(topic.partitions()).extracting(Topic.Partition::keys).containsExactlyElementsOf(KeyRange.divide(5));
         assertThat(topic.partitions().subList(0, 2))
                 .extracting(Topic.Partition::chain)
-                .isEqualTo(Objects.requireNonNull(before.topic("a")).partitions().stream()
+                .isEqualTo(Objects.requireNonNull(before.topic(Namespace.DEFAULT.qualify("a"))).partitions().stream()
                         .map(Topic.Partition::chain)
                         .toList());
         assertThat(TopicChanges.addPartitions(image, wanted.id(), 5)).isEqualTo(new Outcome.Unchanged());
         image = changed(image.ready(wanted.id()));
-        assertThat(Objects.requireNonNull(image.topic("a")).isGrowing()).isFalse();
+        assertThat(Objects.requireNonNull(image.topic(Namespace.DEFAULT.qualify("a")))
+                        .isGrowing())
+                .isFalse();
         for (int notMore = 0; notMore <= 5; notMore++) {
             assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), notMore)))
                     .isEqualTo(ErrorCode.INVALID_REQUEST);
@@ -104,8 +117,8 @@ public final class ClusterImageTest {
 
     @Test
     void aTopicWithUnorderedQueuesGetsMorePartitions() {
-        NewTopic wanted =
-                new NewTopic(new UUID(2, 1), "", "a", 2, 1, Placement.MODULO, Map.of(), Map.of(), List.of(), null);
+        NewTopic wanted = new NewTopic(
+                new UUID(2, 1), Namespace.DEFAULT, "a", 2, 1, Placement.MODULO, Map.of(), Map.of(), List.of(), null);
         ClusterImage image = changed(formed(1).create(wanted));
         image = changed(image.ready(wanted.id()));
         QueueEntry queue = new QueueEntry(
@@ -190,11 +203,20 @@ public final class ClusterImageTest {
 
     private static NewTopic beside(long id, String name, int partitions, UUID other) {
         return new NewTopic(
-                new UUID(2, id), "", name, partitions, 1, Placement.RANGES, Map.of(), Map.of(), List.of(), other);
+                new UUID(2, id),
+                Namespace.DEFAULT,
+                name,
+                partitions,
+                1,
+                Placement.RANGES,
+                Map.of(),
+                Map.of(),
+                List.of(),
+                other);
     }
 
     private static List<Integer> shards(ClusterImage image, String topic) {
-        return Objects.requireNonNull(image.topic(topic)).partitions().stream()
+        return Objects.requireNonNull(image.topic(Namespace.DEFAULT.qualify(topic))).partitions().stream()
                 .map(Topic.Partition::shard)
                 .toList();
     }
@@ -216,13 +238,13 @@ public final class ClusterImageTest {
         image = changed(image.gone(wanted.id()));
         assertThat(image.gone(wanted.id())).isEqualTo(new Outcome.Unchanged());
         image = changed(image.create(topic(2, "a", 1)));
-        assertThat(idOf(image.topic("a"))).isEqualTo(new UUID(2, 2));
+        assertThat(idOf(image.topic(Namespace.DEFAULT.qualify("a")))).isEqualTo(new UUID(2, 2));
     }
 
     @Test
     void refusesMoreReplicasThanBrokers() {
-        NewTopic wanted =
-                new NewTopic(new UUID(2, 1), "", "a", 1, 3, Placement.RANGES, Map.of(), Map.of(), List.of(), null);
+        NewTopic wanted = new NewTopic(
+                new UUID(2, 1), Namespace.DEFAULT, "a", 1, 3, Placement.RANGES, Map.of(), Map.of(), List.of(), null);
         assertThat(refused(formed(1).create(wanted))).isEqualTo(ErrorCode.REPLICATION_UNSUPPORTED);
     }
 
@@ -263,7 +285,7 @@ public final class ClusterImageTest {
         long producers = 0;
         for (int step = 0; step < 300; step++) {
             String name = "t" + random.nextInt(8);
-            Topic known = image.topic(name);
+            Topic known = image.topic(Namespace.DEFAULT.qualify(name));
             Outcome outcome = switch (random.nextInt(7)) {
                 case 0, 1 -> image.create(topic(random.nextLong(), name, 1 + random.nextInt(9)));
                 case 2 -> image.ready(idOf(known));
@@ -279,7 +301,7 @@ public final class ClusterImageTest {
                     assertThat(change.producerIds()).isEqualTo(producers);
                     producers = image.nextProducerId();
                 } else {
-                    Topic now = image.topic(name);
+                    Topic now = image.topic(Namespace.DEFAULT.qualify(name));
                     Topic.State before = model.get(name);
                     if (now == null) {
                         assertThat(before).isEqualTo(Topic.State.DELETING);

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import java.util.Objects;
 import java.util.UUID;
@@ -27,14 +28,14 @@ final class DeclaredQueueTest {
     @Test
     void isLiveAtOnceAndCompletedByTheLeader() {
         ClusterImage image = changed(QueueChanges.declare(FORMED, TOPIC, QUEUE));
-        Topic topic = Objects.requireNonNull(image.queueTopic("work"));
+        Topic topic = Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")));
         assertThat(topic.state()).isEqualTo(Topic.State.LIVE);
         assertThat(topic.queues()).containsOnlyKeys("work").containsValue(QUEUE);
         assertThat(topic.isLeftToLeader()).isTrue();
         assertThat(QueueChanges.declare(image, TOPIC, QUEUE)).as("a retry").isEqualTo(new Outcome.Unchanged());
 
         image = changed(image.ready(TOPIC.id()));
-        topic = Objects.requireNonNull(image.queueTopic("work"));
+        topic = Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")));
         assertThat(topic.isLeftToLeader()).isFalse();
         assertThat(topic.isGrowing()).isFalse();
     }
@@ -52,11 +53,11 @@ final class DeclaredQueueTest {
     void theNameOfADroppedQueueIsFreeAtOnce() {
         ClusterImage image = changed(QueueChanges.declare(FORMED, TOPIC, QUEUE));
         BindingEntry binding = new BindingEntry(BindingEntry.Target.queue("work"), "key", ByteString.EMPTY);
-        image = changed(ExchangeChanges.bind(image, "amq.direct", binding));
+        image = changed(ExchangeChanges.bind(image, Namespace.DEFAULT, "amq.direct", binding));
 
         image = changed(QueueChanges.drop(image, TOPIC.id(), QUEUE.id()));
-        assertThat(image.queueTopic("work")).isNull();
-        assertThat(image.exchanges().bindings()).isZero();
+        assertThat(image.queueTopic(Namespace.DEFAULT.qualify("work"))).isNull();
+        assertThat(image.exchanges(Namespace.DEFAULT).bindings()).isZero();
         Topic dropped = Objects.requireNonNull(image.topic(TOPIC.id()));
         assertThat(dropped.state()).isEqualTo(Topic.State.DELETING);
         assertThat(dropped.isLeftToLeader()).isTrue();
@@ -66,7 +67,9 @@ final class DeclaredQueueTest {
 
         image = changed(QueueChanges.declare(image, ClusterImageTest.topic(2, "next", 1), queue(2, "work")));
         image = changed(image.gone(TOPIC.id()));
-        assertThat(Objects.requireNonNull(image.queueTopic("work")).name()).isEqualTo("next");
+        assertThat(Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")))
+                        .name())
+                .isEqualTo("next");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.image;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.name.Namespace;
 import io.millrace.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +38,7 @@ final class SelectedTopicsTest {
     private static Topic topic(UUID id, boolean isWanted) {
         return new Topic(
                 id,
-                "",
+                Namespace.DEFAULT,
                 "topic-" + id,
                 Topic.State.LIVE,
                 Placement.RANGES,

@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.image;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.name.Namespace;
 import io.millrace.testing.Seeds;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -50,8 +51,8 @@ final class TopicSetTest {
             Topic topic = model.get(new UUID(0, i));
             boolean hasQueue = topic != null && !topic.queues().isEmpty();
             assertThat(topics.get(new UUID(0, i))).isEqualTo(topic);
-            assertThat(topics.get("topic-" + i)).isEqualTo(topic);
-            assertThat(topics.ofQueue("queue-" + i)).isEqualTo(hasQueue ? topic : null);
+            assertThat(topics.get(Namespace.DEFAULT.qualify("topic-" + i))).isEqualTo(topic);
+            assertThat(topics.ofQueue(Namespace.DEFAULT.qualify("queue-" + i))).isEqualTo(hasQueue ? topic : null);
             if (topic != null) {
                 topic.partitions().forEach(partition -> counts.merge(partition.shard(), 1, Integer::sum));
             }
@@ -77,7 +78,7 @@ final class TopicSetTest {
                 new UUID(1, number), "queue-" + number, QueueEntry.State.LIVE, true, QueueEntry.Settings.DEFAULT);
         return new Topic(
                 id,
-                "",
+                Namespace.DEFAULT,
                 "topic-" + number,
                 Topic.State.LIVE,
                 Placement.RANGES,

@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.ExchangeChanges;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.testing.Seeds;
 import java.util.List;
@@ -75,8 +76,8 @@ class ImagePartsTest {
 
         assertThat(join(parts, ImageParts.split(next, replica)))
                 .isEqualTo(next)
-                .extracting(image -> image.topic("old"))
-                .isSameAs(replica.topic("old"));
+                .extracting(image -> image.topic(Namespace.DEFAULT.qualify("old")))
+                .isSameAs(replica.topic(Namespace.DEFAULT.qualify("old")));
     }
 
     @Test
@@ -138,9 +139,9 @@ class ImagePartsTest {
         for (int i = 0; i < 300; i++) {
             ExchangeEntry one =
                     new ExchangeEntry("x" + i, "topic", true, false, false, ByteString.copyFrom(new byte[10_000]));
-            image = ClusterImageTest.changed(ExchangeChanges.put(image, one));
+            image = ClusterImageTest.changed(ExchangeChanges.put(image, Namespace.DEFAULT, one));
             BindingEntry binding = new BindingEntry(Target.exchange("x" + i), "k", ByteString.EMPTY);
-            image = ClusterImageTest.changed(ExchangeChanges.bind(image, "x0", binding));
+            image = ClusterImageTest.changed(ExchangeChanges.bind(image, Namespace.DEFAULT, "x0", binding));
         }
         List<MetadataPart> all = ImageParts.split(image, before);
         assertThat(all)
@@ -148,12 +149,12 @@ class ImagePartsTest {
                 .allSatisfy(part -> assertThat(part.getSerializedSize()).isLessThan(2 << 20));
         assertThat(join(parts, all)).isEqualTo(image);
 
-        ClusterImage less = ClusterImageTest.changed(ExchangeChanges.remove(image, "x7", false));
+        ClusterImage less = ClusterImageTest.changed(ExchangeChanges.remove(image, Namespace.DEFAULT, "x7", false));
         List<MetadataPart> change = ImageParts.split(less, image);
         assertThat(change)
                 .allSatisfy(part -> assertThat(part.getSerializedSize()).isLessThan(20_000));
         assertThat(join(parts, change)).isEqualTo(less);
-        ClusterImage none = ClusterImageTest.changed(ExchangeChanges.remove(less, "x0", false));
+        ClusterImage none = ClusterImageTest.changed(ExchangeChanges.remove(less, Namespace.DEFAULT, "x0", false));
         assertThat(join(parts, ImageParts.split(none, less))).isEqualTo(none);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.Namespace;
 import io.millrace.replication.state.Retention;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ class TopicConfigsTest {
     private static Topic topic(Map<String, String> set) {
         return new Topic(
                 new UUID(1, 2),
-                "",
+                Namespace.DEFAULT,
                 "t",
                 Topic.State.LIVE,
                 Placement.RANGES,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.Test;
 final class SubscriptionTest {
     private static final Topic TOPIC = new Topic(
             new UUID(1, 2),
-            "",
+            Namespace.DEFAULT,
             "t",
             Topic.State.LIVE,
             Placement.RANGES,

@@ -1,7 +1,7 @@
 package io.millrace.kafka.api.call;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.millrace.broker.metadata.image.TopicName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.record.BatchHeader;
 import java.util.HashMap;
 import java.util.Iterator;

@@ -19,7 +19,7 @@ record ListGroups(KafkaCore core, Coordinator groups) implements Api.Handler<Lis
 
     @Override
     public CompletableFuture<ListGroupsResponseData> answer(ListGroupsRequestData request, Call call) {
-        return groups.views()
+        return groups.views(call.caller())
                 .thenCompose(views -> KafkaCore.run(
                         core.calls(),
                         () -> new ListGroupsResponseData()

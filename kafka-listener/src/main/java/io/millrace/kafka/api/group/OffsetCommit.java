@@ -37,7 +37,7 @@ record OffsetCommit(KafkaCore core, Coordinator groups) implements Api.Handler<O
         request.topics().forEach(wanted -> {
             OffsetCommitResponseTopic answer = new OffsetCommitResponseTopic().setName(wanted.name());
             response.topics().add(answer);
-            Topic topic = core.image().topic(wanted.name());
+            Topic topic = core.topic(call, wanted.name());
             for (OffsetCommitRequestPartition one : wanted.partitions()) {
                 OffsetCommitResponsePartition result =
                         new OffsetCommitResponsePartition().setPartitionIndex(one.partitionIndex());

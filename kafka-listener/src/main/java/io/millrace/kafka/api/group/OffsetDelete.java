@@ -46,7 +46,7 @@ record OffsetDelete(KafkaCore core, Coordinator groups) implements Api.Handler<O
         List<OffsetDeleteResponsePartition> accepted = new ArrayList<>();
         OffsetDeleteResponseData response = new OffsetDeleteResponseData();
         request.topics().forEach(wanted -> {
-            Topic topic = core.image().topic(wanted.name());
+            Topic topic = core.topic(call, wanted.name());
             OffsetDeleteResponseTopic answer = new OffsetDeleteResponseTopic().setName(wanted.name());
             wanted.partitions().forEach(one -> {
                 OffsetDeleteResponsePartition result =

@@ -105,12 +105,12 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
     private Found find(Call call, String group, @Nullable Map<String, List<Integer>> wanted) {
         try {
             long deadline = core.deadline(0);
-            ClusterImage image = image(group, wanted);
+            ClusterImage image = image(call, group, wanted);
             Map<PartitionId, PositionStanding> known = new HashMap<>();
             core.core()
                     .groups()
                     .classic()
-                    .positions(call.caller(), group, shards(image, wanted), deadline)
+                    .positions(call.caller(), group, shards(call, image, wanted), deadline)
                     .forEach(one -> known.put(one.partition(), one));
             return new Found(
                     KafkaError.NONE,
@@ -121,11 +121,11 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
     }
 
     /** Returns the metadata. If it lacks a wanted partition it must be current, or the client would reset its position. */
-    private ClusterImage image(String group, @Nullable Map<String, List<Integer>> wanted) {
+    private ClusterImage image(Call call, String group, @Nullable Map<String, List<Integer>> wanted) {
         ClusterImage image = core.image();
         boolean isComplete = wanted != null
                 && wanted.entrySet().stream().allMatch(one -> {
-                    Topic topic = image.topic(one.getKey());
+                    Topic topic = image.topic(call.caller().qualify(one.getKey()));
                     return topic != null
                             && one.getValue().stream()
                                     .allMatch(number ->
@@ -134,13 +134,13 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
         return isComplete ? image : core.core().partitions().currentImage("group/" + group);
     }
 
-    private Set<Integer> shards(ClusterImage image, @Nullable Map<String, List<Integer>> wanted) {
+    private Set<Integer> shards(Call call, ClusterImage image, @Nullable Map<String, List<Integer>> wanted) {
         if (wanted == null) {
             return new TreeSet<>(core.core().groups().classic().dataShards());
         }
         Set<Integer> shards = new HashSet<>();
         wanted.forEach((name, numbers) -> {
-            Topic topic = image.topic(name);
+            Topic topic = image.topic(call.caller().qualify(name));
             for (int number : numbers) {
                 if (topic != null && number >= 0 && number < topic.partitions().size()) {
                     shards.add(topic.partitions().get(number).shard());
@@ -182,7 +182,7 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
                                 .toList());
                 return;
             }
-            Topic topic = image.topic(name);
+            Topic topic = image.topic(call.caller().qualify(name));
             topics.put(
                     name,
                     numbers.stream()

@@ -3,6 +3,7 @@ package io.millrace.kafka.api.security;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
+import io.millrace.broker.name.Namespace;
 import java.util.Locale;
 import java.util.Map;
 import org.apache.kafka.common.acl.AccessControlEntry;
@@ -67,11 +68,11 @@ final class Acls {
     }
 
     /**
-     * Returns the rule of an ACL.
+     * Returns the rule of an ACL of a client in this namespace.
      *
      * @throws IllegalArgumentException there is no such rule
      */
-    static Rule rule(AclBinding acl) {
+    static Rule rule(AclBinding acl, Namespace namespace) {
         ResourcePattern pattern = acl.pattern();
         Resource.Kind kind = TYPES.entrySet().stream()
                 .filter(each -> each.getValue() == pattern.resourceType())
@@ -86,11 +87,15 @@ final class Acls {
         if (kind == Resource.Kind.CLUSTER && !pattern.name().equals(CLUSTER)) {
             throw new IllegalArgumentException("The name of the cluster is " + CLUSTER + ".");
         }
+        if (kind == Resource.Kind.CLUSTER && !namespace.isDefault()) {
+            throw new IllegalArgumentException("Only users of the default namespace manage the ACLs of the cluster.");
+        }
         boolean isAll = !isPrefixed && pattern.name().equals(Rule.ANY);
         Rule rule = new Rule(
                 effect(acl.entry().permissionType()),
                 subject(acl.entry().principal()),
                 acl.entry().host(),
+                namespace,
                 kind,
                 isAll || kind == Resource.Kind.CLUSTER ? "" : pattern.name(),
                 isAll || isPrefixed,

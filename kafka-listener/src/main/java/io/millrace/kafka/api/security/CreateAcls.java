@@ -35,7 +35,7 @@ record CreateAcls(KafkaCore core) implements Api.Handler<CreateAclsRequestData> 
                 try {
                     AclBinding acl = acl(wanted);
                     if (!Acls.isWithoutEffect(acl)) {
-                        rules.add(Acls.rule(acl));
+                        rules.add(Acls.rule(acl, call.caller().namespace()));
                     }
                     accepted.add(result);
                 } catch (IllegalArgumentException e) {

@@ -22,7 +22,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Deletes the rules whose ACLs match a filter. It does not see rules that Kafka does not know. */
+/** Deletes the rules whose ACLs match a filter. It does not see rules that Kafka does not know, or those of other namespaces. */
 record DeleteAcls(KafkaCore core) implements Api.Handler<DeleteAclsRequestData> {
     @Override
     public CompletableFuture<DeleteAclsResponseData> answer(DeleteAclsRequestData request, Call call) {
@@ -53,7 +53,7 @@ record DeleteAcls(KafkaCore core) implements Api.Handler<DeleteAclsRequestData> 
         try {
             for (Rule rule : core.core().logins().admin().rules(call.caller())) {
                 AclBinding acl = Acls.of(rule);
-                if (acl != null && filter.matches(acl)) {
+                if (acl != null && rule.namespace().equals(call.caller().namespace()) && filter.matches(acl)) {
                     rules.add(rule);
                     result.matchingAcls().add(deleted(acl));
                 }

@@ -23,7 +23,7 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Returns the rules that Kafka knows, as ACLs. */
+/** Returns the rules of the client's namespace that Kafka knows, as ACLs. */
 record DescribeAcls(KafkaCore core) implements Api.Handler<DescribeAclsRequestData> {
     @Override
     public CompletableFuture<DescribeAclsResponseData> answer(DescribeAclsRequestData request, Call call) {
@@ -42,6 +42,8 @@ record DescribeAcls(KafkaCore core) implements Api.Handler<DescribeAclsRequestDa
             try {
                 Map<ResourcePattern, List<AclBinding>> found =
                         core.core().logins().admin().rules(call.caller()).stream()
+                                .filter(rule ->
+                                        rule.namespace().equals(call.caller().namespace()))
                                 .map(Acls::of)
                                 .filter(Objects::nonNull)
                                 .filter(filter::matches)

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
+import io.millrace.broker.name.Namespace;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -34,7 +35,8 @@ final class AclsTest {
                                 Rule rule = new Rule(effect, subject, "10.0.0.1", kind, name, isPrefix, operation);
                                 AclBinding acl = rule.fault() == null ? Acls.of(rule) : null;
                                 if (acl != null) {
-                                    assertThat(Acls.rule(acl)).isEqualTo(rule);
+                                    assertThat(Acls.rule(acl, Namespace.DEFAULT))
+                                            .isEqualTo(rule);
                                     acls++;
                                 }
                             }
@@ -67,7 +69,7 @@ final class AclsTest {
             acl(ResourceType.TOPIC, "a b", PatternType.LITERAL, "User:ann"),
             acl(ResourceType.TOPIC, "a", PatternType.LITERAL, "ann"),
         }) {
-            assertThatIllegalArgumentException().isThrownBy(() -> Acls.rule(acl));
+            assertThatIllegalArgumentException().isThrownBy(() -> Acls.rule(acl, Namespace.DEFAULT));
         }
     }
 }

@@ -1,4 +1,4 @@
-package io.millrace.broker.metadata.image;
+package io.millrace.broker.name;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,10 +9,14 @@ class GroupNameTest {
     @Test
     void hasAnyCharactersButControlCharacters() {
         for (String name : List.of("g", "team/billing: eu", "räkningar", "請求", ".", "x".repeat(249))) {
-            assertThat(TopicName.groupFault(name)).as(name).isNull();
+            assertThat(TopicName.groupFault(Namespace.DEFAULT.qualify(name)))
+                    .as(name)
+                    .isNull();
         }
         for (String name : List.of("", "a\nb", "a\u0000b", "a\u0085b", "a\u2028b", "x".repeat(250), "請".repeat(84))) {
-            assertThat(TopicName.groupFault(name)).as(name).isNotNull();
+            assertThat(TopicName.groupFault(Namespace.DEFAULT.qualify(name)))
+                    .as(name)
+                    .isNotNull();
         }
     }
 

@@ -1,4 +1,4 @@
-package io.millrace.broker.metadata.image;
+package io.millrace.broker.name;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -29,13 +29,15 @@ public final class TopicName {
     }
 
     /** Returns why a group must not have this name; null: it may. Programs for Kafka use names with any characters. */
-    public static @Nullable Fault groupFault(String name) {
-        return isFree(name, MAX_LENGTH)
+    public static @Nullable Fault groupFault(QualifiedName group) {
+        String name = group.name();
+        int maxBytes = MAX_LENGTH - (group.key().length() - name.length()); // shards store it with its namespace
+        return isFree(name, maxBytes)
                 ? null
                 : Fault.of(
                         ErrorCode.INVALID_GROUP_NAME,
                         "group/" + printable(name),
-                        "A group name has 1 to " + MAX_LENGTH + " bytes in UTF-8 and no control characters.");
+                        "A group name has 1 to " + maxBytes + " bytes in UTF-8 and no control characters.");
     }
 
     /** Whether a name has only printable characters. Control characters could forge lines of a log. */
@@ -78,7 +80,7 @@ public final class TopicName {
     }
 
     private static Fault refused(String name, String why) {
-        return Fault.of(ErrorCode.INVALID_TOPIC_NAME, Topic.resource(shown(name)), why);
+        return Fault.of(ErrorCode.INVALID_TOPIC_NAME, "topic/" + shown(name), why);
     }
 
     private static String shown(String name) {

@@ -1,0 +1,71 @@
+package io.millrace.broker.metadata.image;
+
+import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.name.Namespace;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+
+/** Creates and removes the namespaces of a {@link ClusterImage}. Pure; the limit is part of the storage format. */
+public final class NamespaceChanges {
+    static final int MAX_NAMESPACES = 10_000;
+
+    private NamespaceChanges() {}
+
+    /** Creates a namespace. Idempotent. */
+    public static Outcome put(ClusterImage image, Namespace namespace) {
+        Fault fault = namespace.nameFault();
+        if (fault != null) {
+            return new Outcome.Refused(fault);
+        }
+        if (image.namespaces().contains(namespace)) {
+            return new Outcome.Unchanged();
+        }
+        if (image.formats() < Formats.SECOND) {
+            return refused(ErrorCode.UNSUPPORTED_VERSION, namespace, "Namespaces need formats " + Formats.SECOND + ".");
+        }
+        if (image.namespaces().all().size() >= MAX_NAMESPACES) {
+            return refused(
+                    ErrorCode.INVALID_REQUEST,
+                    namespace,
+                    "There are " + MAX_NAMESPACES + " namespaces, which is the maximum. Delete some.");
+        }
+        return new Outcome.Changed(image.withNamespaces(image.namespaces().with(namespace, ExchangeSet.EMPTY)), -1);
+    }
+
+    /** Removes a namespace with its exchanges and rules. Topics that are being deleted do not prevent it. Idempotent. */
+    public static Outcome remove(ClusterImage image, Namespace namespace) {
+        if (namespace.isDefault()) {
+            return refused(ErrorCode.INVALID_REQUEST, namespace, "The default namespace cannot be deleted.");
+        }
+        if (!image.namespaces().contains(namespace)) {
+            return new Outcome.Unchanged();
+        }
+        long topics = image.topicsByName(namespace).stream()
+                .filter(topic -> topic.state() != Topic.State.DELETING)
+                .count();
+        if (topics > 0) {
+            return refused(
+                    ErrorCode.NAMESPACE_NOT_EMPTY,
+                    namespace,
+                    "The namespace has " + topics + " topic(s). Delete them first.");
+        }
+        long users = image.access().users().values().stream()
+                .filter(user -> user.namespace().equals(namespace))
+                .count();
+        if (users > 0) {
+            return refused(
+                    ErrorCode.NAMESPACE_NOT_EMPTY,
+                    namespace,
+                    "The namespace has " + users + " user(s). Delete them, or move them to another one.");
+        }
+        return new Outcome.Changed(
+                image.withAccess(image.access().withoutRules(namespace))
+                        .withNamespaces(image.namespaces().without(namespace)),
+                -1);
+    }
+
+    private static Outcome refused(ErrorCode code, Namespace namespace, String message) {
+        return new Outcome.Refused(Fault.of(code, namespace.resource(), message));
+    }
+}

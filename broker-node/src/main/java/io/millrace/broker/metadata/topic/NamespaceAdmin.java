@@ -1,0 +1,100 @@
+package io.millrace.broker.metadata.topic;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates, lists and deletes namespaces, and admits callers to them. Thread safe; only changes block. */
+public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
+    private static final Logger LOG = LoggerFactory.getLogger(NamespaceAdmin.class);
+
+    /** A namespace, with the numbers of its topics and queues that the caller may describe. */
+    public record Summary(Namespace namespace, int topics, int queues) {}
+
+    /**
+     * Returns the caller in a namespace. The fault does not tell a caller without rights whether the namespace exists.
+     *
+     * @throws io.millrace.error.FaultException INVALID_REQUEST, UNKNOWN_NAMESPACE, SHARD_UNAVAILABLE
+     */
+    public Caller enter(Caller caller, Namespace namespace) {
+        Caller inside = caller.in(namespace);
+        if (inside.mayEnter() && partitions.image().namespaces().contains(namespace)) {
+            return inside;
+        }
+
+        // The first image may be old, as after a start.
+        if (partitions.currentImage(namespace.checked().resource()).namespaces().contains(namespace)
+                && inside.mayEnter()) {
+            return inside;
+        }
+        inside.reportRefusal(Operation.DESCRIBE, Resource.namespace(namespace));
+        throw namespace.unknown().asException();
+    }
+
+    public void create(Caller caller, Namespace namespace) {
+        caller.requireAdministrator(Operation.CREATE, Resource.namespace(namespace.checked()), false);
+        if (metadata.image().namespaces().contains(namespace)) {
+            throw Fault.of(ErrorCode.NAMESPACE_ALREADY_EXISTS, namespace.resource(), "A namespace of this name exists.")
+                    .asException();
+        }
+        metadata.put(namespace);
+        LOG.info("Namespace {} is created", namespace);
+    }
+
+    /** Returns the namespaces that the caller may use, sorted by name. */
+    public List<Summary> list(Caller caller) {
+        Map<Namespace, List<Topic>> topics = metadata.image().topics().all().stream()
+                .filter(topic -> topic.state() == Topic.State.LIVE)
+                .collect(Collectors.groupingBy(Topic::namespace));
+        return metadata.image().namespaces().all().stream()
+                .sorted()
+                .map(caller::in)
+                .filter(Caller::mayEnter)
+                .map(inside -> summary(inside, topics.getOrDefault(inside.namespace(), List.of())))
+                .toList();
+    }
+
+    private static Summary summary(Caller caller, List<Topic> topics) {
+        return new Summary(
+                caller.namespace(),
+                (int) topics.stream()
+                        .filter(topic -> caller.may(Operation.DESCRIBE, Resource.topic(topic.name())))
+                        .count(),
+                (int) topics.stream()
+                        .flatMap(topic -> topic.queues().keySet().stream())
+                        .filter(queue -> caller.may(Operation.DESCRIBE, Resource.queue(queue)))
+                        .count());
+    }
+
+    /**
+     * Deletes a namespace without topics, groups and users. Its exchanges and rules are deleted with it.
+     *
+     * @param groups counts the groups of a caller's namespace, at all brokers
+     */
+    public void delete(Caller caller, Namespace namespace, ToIntFunction<Caller> groups) {
+        caller.requireAdministrator(Operation.DELETE, Resource.namespace(namespace.checked()), false);
+        Caller inside = enter(caller, namespace);
+        int count = namespace.isDefault() ? 0 : groups.applyAsInt(inside); // the metadata refuses the default one
+        if (count > 0) {
+            throw Fault.of(
+                            ErrorCode.NAMESPACE_NOT_EMPTY,
+                            namespace.resource(),
+                            "The namespace has " + count + " group(s). Delete them first.")
+                    .asException();
+        }
+        metadata.remove(namespace);
+        LOG.info("Namespace {} is deleted", namespace);
+    }
+}

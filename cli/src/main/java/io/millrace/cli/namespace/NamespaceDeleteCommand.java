@@ -1,0 +1,24 @@
+package io.millrace.cli.namespace;
+
+import io.millrace.cli.command.ClientCommand;
+import io.millrace.cli.command.ExitCode;
+import io.millrace.client.MillraceClient;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "delete",
+        header = "Delete a namespace with its exchanges and rules.",
+        description = "It must have no topics, groups or users.",
+        footer = {"", "Examples:", "  millrace namespace delete acme"})
+final class NamespaceDeleteCommand extends ClientCommand {
+    @Parameters(paramLabel = "NAME", description = "The namespace.")
+    private String name = "";
+
+    @Override
+    protected ExitCode run(MillraceClient client) {
+        client.namespaces().delete(name);
+        terminal.out().println("deleted namespace " + name);
+        return ExitCode.OK;
+    }
+}

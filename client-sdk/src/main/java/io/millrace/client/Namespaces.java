@@ -1,0 +1,63 @@
+package io.millrace.client;
+
+import io.millrace.client.cluster.ClusterView;
+import io.millrace.client.transport.Unary;
+import io.millrace.error.FaultException;
+import io.millrace.v1.CreateNamespaceRequest;
+import io.millrace.v1.DeleteNamespaceRequest;
+import io.millrace.v1.ListNamespacesRequest;
+import io.millrace.v1.ListNamespacesResponse;
+import java.util.List;
+
+/**
+ * Creates, lists and deletes namespaces. {@link ClientConfig.Builder#namespace} selects the one that a client uses.
+ * Thread safe. Each call waits for its response, at most for the client's request timeout, and throws a
+ * {@link MillraceException} on failure.
+ */
+public final class Namespaces {
+    private final ClusterView cluster;
+    private final long timeoutNanos;
+
+    Namespaces(ClusterView cluster, long timeoutNanos) {
+        this.cluster = cluster;
+        this.timeoutNanos = timeoutNanos;
+    }
+
+    /**
+     * A namespace, with the numbers of its topics and queues that the client may describe.
+     *
+     * @param isCurrent whether this client uses it
+     */
+    public record Summary(String name, boolean isCurrent, int topics, int queues) {}
+
+    /** Creates a namespace. Needs an administrator. */
+    public void create(String name) {
+        var unused = call(
+                Unary.CREATE_NAMESPACE,
+                CreateNamespaceRequest.newBuilder().setName(name).build());
+    }
+
+    /** Returns the namespaces that the client may use, sorted by name. */
+    public List<Summary> list() {
+        ListNamespacesResponse response = call(Unary.LIST_NAMESPACES, ListNamespacesRequest.getDefaultInstance());
+        return response.getNamespacesList().stream()
+                .map(one -> new Summary(
+                        one.getName(), one.getName().equals(response.getCurrent()), one.getTopics(), one.getQueues()))
+                .toList();
+    }
+
+    /** Deletes a namespace with its exchanges and rules. It must have no topics, groups or users. Needs an administrator. */
+    public void delete(String name) {
+        var unused = call(
+                Unary.DELETE_NAMESPACE,
+                DeleteNamespaceRequest.newBuilder().setName(name).build());
+    }
+
+    private <Q, R> R call(Unary<Q, R> unary, Q request) {
+        try {
+            return cluster.rpc().call(unary, request, timeoutNanos);
+        } catch (FaultException e) {
+            throw Failures.of(e);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.millrace.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.QueueSummary;
+import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.cluster.ProcessCost;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Creates many queues together with their topics, over gRPC. Prints figures and asserts none. */
+@Timeout(3600)
+@EnabledIfSystemProperty(named = "millrace.queues", matches = "[1-9][0-9]*")
+class DeclaredQueuesIT {
+    private static final int QUEUES = Integer.getInteger("millrace.queues", 100);
+    private static final int CALLERS = 100;
+    private static final Duration STRETCH = Duration.ofSeconds(5);
+
+    /** Other queues come first, so that the brokers have compiled the code. */
+    @Test
+    void anIdleQueueCostsRows(@TempDir Path directory) throws Exception {
+        try (ForkedCluster cluster = ForkedCluster.start(directory, 3);
+                MillraceClient client = Millrace.connect(cluster.bootstrap())) {
+            cluster.awaitLeadersInPlace();
+            List<Long> pids = cluster.ids().stream().map(cluster::pid).toList();
+            double cold = create(client, "first-");
+            double idleBefore = settledCores(pids);
+            long heapBefore = heap(pids);
+
+            double warm = create(client, "queue-");
+            assertThat(client.queues().list()).hasSize(2 * QUEUES);
+            double idle = settledCores(pids);
+            System.out.printf(
+                    "queue: %,d queues with their topics on 3 brokers, by %d callers: %,.0f created a second, and %,.0f after a start; %,.0f bytes of heap for each on each broker; idle, all brokers take %.1f %% of a core, and %.1f %% before%n",
+                    QUEUES,
+                    CALLERS,
+                    warm,
+                    cold,
+                    (double) (heap(pids) - heapBefore) / QUEUES / 3,
+                    idle * 100,
+                    idleBefore * 100);
+        }
+    }
+
+    /** Returns the queues a second. */
+    private static double create(MillraceClient client, String prefix) throws Exception {
+        List<Callable<QueueSummary>> calls = IntStream.range(0, QUEUES)
+                .<Callable<QueueSummary>>mapToObj(number ->
+                        () -> client.queues().createWithTopic(prefix + number, prefix + number, QueueSettings.DEFAULT))
+                .toList();
+        ExecutorService callers = Executors.newFixedThreadPool(CALLERS);
+        try {
+            long begun = System.nanoTime();
+            for (Future<QueueSummary> created : callers.invokeAll(calls)) {
+                created.get();
+            }
+            return QUEUES / ((System.nanoTime() - begun) / 1e9);
+        } finally {
+            callers.shutdownNow();
+        }
+    }
+
+    /** The first measurement outlasts the work that brokers postpone after many declares. */
+    private static double settledCores(List<Long> pids) throws InterruptedException {
+        var unused = ProcessCost.idleCores(pids, STRETCH);
+        return ProcessCost.idleCores(pids, STRETCH);
+    }
+
+    private static long heap(List<Long> pids) {
+        return pids.stream().mapToLong(ProcessCost::liveHeapBytes).sum();
+    }
+}
