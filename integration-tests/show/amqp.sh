@@ -6,6 +6,7 @@
 #                                            with Celery, where Debian's celery is, and with Bunny, where Debian's
 #                                            ruby-bunny is
 #   integration-tests/show/amqp.sh --only 1  one point; several with commas
+#   integration-tests/show/amqp.sh --long    point 13 for ten minutes instead of one
 #   integration-tests/show/amqp.sh --harness DIR  also PerfTest beside RabbitMQ, which the benchmark harness in DIR starts
 #   CELERY=PYTHON integration-tests/show/amqp.sh  with a Python that has Celery 5.5 or newer, which Debian does not have:
 #                                                 python3 -m venv V && V/bin/pip install celery; CELERY=V/bin/python
@@ -14,12 +15,13 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-ONLY="" HARNESS=""
+ONLY="" HARNESS="" MINUTES=1
 while [ $# -gt 0 ]; do
   case "$1" in
     --only) ONLY=",${2:?--only needs numbers},"; shift ;;
+    --long) MINUTES=10 ;;
     --harness) HARNESS="${2:?--harness needs a folder}"; shift ;;
-    *) sed -n '2,13p' "$0"; exit 2 ;;
+    *) sed -n '2,14p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -178,6 +180,11 @@ fi
 if wanted 12; then
   title "12. 10,000 queues with their topics over gRPC: created a second, heap and processor time while idle"
   tests "declares over gRPC" '^queue:' integration-tests '' DeclaredQueuesIT -Dmillrace.queues=10000
+fi
+
+if wanted 13; then
+  title "13. 10,000 tasks a minute while the brokers are killed in turn; the aim: no pause is longer than 20 s"
+  tests "kills for $MINUTES minute(s)" '^amqp:' integration-tests '' AmqpEnduranceIT -Dmillrace.amqp.minutes="$MINUTES"
 fi
 
 title "Result"

@@ -1,6 +1,6 @@
 """Publishes tasks with confirms, and works on them; both connect again when they lose the broker.
 
-python3 confirmed.py PORT send COUNT [STOP_FILE]
+python3 confirmed.py PORT send COUNT [STOP_FILE [PREFIX TASKS_A_MINUTE]]
 python3 confirmed.py PORT work
 """
 
@@ -27,16 +27,18 @@ def connect() -> BlockingChannel:
             time.sleep(0.2)
 
 
-def send(count: int, stop_file: str = "") -> None:
+def send(count: int, stop_file: str = "", prefix: str = "", per_minute: str = "inf") -> None:
     """Repeats a task whose confirm did not come: it may then be done twice. Ends early once the file exists."""
     channel = None
     number = 0
+    begun = time.monotonic()
     while number < count and (channel is None or not os.path.exists(stop_file)):
+        time.sleep(max(0.0, begun + 60 * number / float(per_minute) - time.monotonic()))
         try:
             if channel is None:
                 channel = connect()
                 channel.confirm_delivery()
-            channel.basic_publish("", QUEUE, str(number).encode(), mandatory=True)
+            channel.basic_publish("", QUEUE, f"{prefix}{number}".encode(), mandatory=True)
             number += 1
         except LOST:
             print("repeated", number, flush=True)
