@@ -4,9 +4,9 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.millrace.broker.Broker;
 import io.millrace.broker.Environment;
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.testing.FreePorts;
 import io.millrace.time.Time;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
@@ -27,10 +27,7 @@ final class AmqpBroker implements AutoCloseable {
 
     /** @param usableBytes of the disk */
     static AmqpBroker start(Path directory, LongSupplier usableBytes, String... settings) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.take(1).get(0);
         ConfigLoader loader = new ConfigLoader(1, 256L << 20)
                 .set("data-directory", directory.toString())
                 .set("listen.port", "0")

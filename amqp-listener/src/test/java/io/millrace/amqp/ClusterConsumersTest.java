@@ -64,12 +64,27 @@ final class ClusterConsumersTest {
         } finally {
             threads.shutdown();
         }
+        awaitLeadersInPlace();
+    }
+
+    /** After a change of its leader, a queue without consumers still counts messages that have expired. */
+    private static void awaitLeadersInPlace() {
+        try (MillraceClient client =
+                Millrace.connect("127.0.0.1:" + brokers.get(0).grpcPort())) {
+            await().atMost(Duration.ofMinutes(2))
+                    .ignoreExceptions()
+                    .until(() -> client.admin().describeCluster().shards().stream()
+                            .allMatch(shard ->
+                                    shard.leader() == shard.replicas().get(0).broker()));
+        }
     }
 
     @AfterAll
     static void stop() {
         connections.forEach(Connection::abort);
         brokers.parallelStream().forEach(AmqpBroker::close);
+        connections.clear(); // a failed test runs again in this process
+        brokers.clear();
     }
 
     private static Channel at(int broker) throws IOException {
