@@ -121,6 +121,7 @@ class MonitoringTest {
                 .readTree(DASHBOARD.toFile())
                 .findValues("expr")
                 .forEach(expr -> wanted.addAll(named(expr.asText())));
+        wanted.remove("millrace_namespace"); // a label
         assertThat(wanted).hasSizeGreaterThan(25);
         // Groups, topics and queues are looked at every 15 s.
         Awaitility.await()

@@ -19,7 +19,9 @@ import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AccessRule;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.AdminServiceGrpc;
+import io.millrace.v1.AlterUserRequest;
 import io.millrace.v1.ChangeRulesRequest;
+import io.millrace.v1.CreateNamespaceRequest;
 import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.CreateTokenRequest;
 import io.millrace.v1.CreateTopicRequest;
@@ -29,6 +31,7 @@ import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.GroupServiceGrpc;
 import io.millrace.v1.ListGroupsRequest;
 import io.millrace.v1.ListOffsetsRequest;
+import io.millrace.v1.NamespaceServiceGrpc;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.ProduceServiceGrpc;
@@ -196,6 +199,54 @@ final class SecuredClusterTest {
                         .getProblemsList())
                 .isEmpty();
         checkWorkers(channel, ann, bob);
+        checkNamespaces(channel, ann, bob);
+    }
+
+    /** Bob moves to a namespace with its own topic "orders". His calls name no namespace. */
+    private static void checkNamespaces(ManagedChannel channel, String ann, String bob) {
+        var unusedNamespace = forwarded(ann, NamespaceServiceGrpc.newBlockingStub(channel))
+                .createNamespace(
+                        CreateNamespaceRequest.newBuilder().setName("acme").build());
+        var access = forwarded(ann, AccessServiceGrpc.newBlockingStub(channel));
+        var unusedUser = access.alterUser(AlterUserRequest.newBuilder()
+                .setName("bob")
+                .setNamespace("acme")
+                .build());
+        var unusedRule = access.changeRules(ChangeRulesRequest.newBuilder()
+                .addAdd(AccessRule.newBuilder()
+                        .setSubject("user:bob")
+                        .setKind(AccessResourceKind.ACCESS_NAMESPACE)
+                        .setName("acme")
+                        .setOperation(AccessOperation.ACCESS_ALL))
+                .build());
+        var unusedTopic = await().atMost(Duration.ofSeconds(10))
+                .ignoreExceptions()
+                .until(
+                        () -> forwarded(bob, AdminServiceGrpc.newBlockingStub(channel))
+                                .createTopic(CreateTopicRequest.newBuilder()
+                                        .setName("orders")
+                                        .setPartitions(PARTITIONS)
+                                        .build()),
+                        created -> true);
+
+        ListOffsetsRequest.Builder ends = ListOffsetsRequest.newBuilder();
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            ends.addQueries(OffsetQuery.newBuilder()
+                    .setTopic("orders")
+                    .setPartition(partition)
+                    .setPoint(StartPoint.newBuilder().setEnd(true)));
+        }
+        Metadata inDefault = new Metadata();
+        inDefault.put(Metadata.Key.of("millrace-namespace", Metadata.ASCII_STRING_MARSHALLER), "default");
+        await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+            var fetch = forwarded(bob, FetchServiceGrpc.newBlockingStub(channel));
+            assertThat(fetch.listOffsets(ends.build()).getAnswersList())
+                    .allMatch(end -> !end.hasError() && end.getOffset() == 0);
+            assertThat(fetch.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(inDefault))
+                            .listOffsets(ends.build())
+                            .getAnswersList())
+                    .allMatch(end -> !end.hasError() && end.getOffset() > 0);
+        });
     }
 
     /** Bob may read the topic, but not its queue. */

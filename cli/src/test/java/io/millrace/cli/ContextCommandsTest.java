@@ -36,20 +36,20 @@ class ContextCommandsTest {
     void theFirstContextIsInUseUntilAnotherIsChosen() {
         assertThat(run("context", "set", "staging", "--bootstrap", "10.0.0.1:7070,10.0.0.2:7070"))
                 .isZero();
-        assertThat(run("context", "set", "tunnel", "--bootstrap", "localhost:7070", "--forward"))
+        assertThat(run("context", "set", "tunnel", "--bootstrap", "localhost:7070", "--forward", "--namespace", "acme"))
                 .isZero();
         assertThat(run("context", "list")).isZero();
         assertThat(fake.out().lines())
                 .containsExactly(
-                        "IN USE  CONTEXT  BROKERS                      FORWARD  TLS",
-                        "*       staging  10.0.0.1:7070,10.0.0.2:7070  -        -",
-                        "        tunnel   localhost:7070               yes      -");
+                        "IN USE  CONTEXT  BROKERS                      FORWARD  TLS  NAMESPACE",
+                        "*       staging  10.0.0.1:7070,10.0.0.2:7070  -        -    -",
+                        "        tunnel   localhost:7070               yes      -    acme");
         assertThat(run("context", "use", "tunnel")).isZero();
         assertThat(run("context", "delete", "staging")).isZero();
         assertThat(run("context", "list", "-o", "yaml")).isZero();
         assertThat(fake.out())
                 .isEqualTo(
-                        "current: \"tunnel\"\nbyName:\n  tunnel:\n    bootstrap: \"localhost:7070\"\n    forward: true\n    tls: null\n");
+                        "current: \"tunnel\"\nbyName:\n  tunnel:\n    bootstrap: \"localhost:7070\"\n    forward: true\n    tls: null\n    namespace: \"acme\"\n");
     }
 
     @Test

@@ -25,6 +25,8 @@ import io.millrace.broker.metadata.topic.LedTopics;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.queue.admin.QueueAdmin;
+import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
@@ -63,7 +65,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -230,6 +234,36 @@ final class TopicSagaTest {
 
     private static Hook crash(boolean here, Step step, int n) {
         return here ? Hook.crashAt(step, n) : Hook.NONE;
+    }
+
+    /** A cluster whose upgrade is not finalised lacks the commands that do this in one step. */
+    @Test
+    void formats1CreateAndDeleteAQueueWithItsTopicInSteps() {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            assertThat(life.metadata.image().formats()).isEqualTo(Formats.FIRST);
+            QueueAdmin admin = new QueueAdmin(
+                    life.metadata, life.topics.partitions(), life.topics.commands(), new Random(2), System::nanoTime);
+            QueueDeclares declares = new QueueDeclares(life.topics, admin, life.changes, life.calls);
+            Function<String, CompletableFuture<QueueAdmin.Named>> declare = topic -> declares.declare(
+                    Caller.BROKER,
+                    new Topics.Request(topic, 1, 0, Placement.RANGES, Map.of(), ""),
+                    "work",
+                    QueueEntry.Settings.DEFAULT,
+                    life.deadline());
+
+            QueueAdmin.Named queue = declare.apply("first").join();
+            assertThat(declare.apply("second"))
+                    .failsWithin(Duration.ofSeconds(30))
+                    .withThrowableThat()
+                    .withMessageContaining("A queue of this name exists");
+            assertThat(life.metadata.image().topics().all()).containsExactly(queue.topic());
+            assertThat(queue.topic().features()).isEmpty();
+            assertThat(life.shard.partitions()).hasSize(1);
+
+            declares.drop(Caller.BROKER, queue, false, life.deadline()).join();
+            assertThat(life.metadata.image().topics().all()).isEmpty();
+            assertThat(life.shard.partitions()).isEmpty();
+        }
     }
 
     /** Runs with each shard cut at each of its steps. */
