@@ -58,7 +58,8 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case UNKNOWN_NAMESPACE ->
                 "'millrace namespace list' shows the namespaces; 'millrace namespace create NAME' creates one.";
             case GROUP_HAS_MEMBERS -> "'millrace group describe GROUP' shows them.";
-            case TOPIC_ALREADY_EXISTS -> "The option --if-not-exists takes it as it is.";
+            case TOPIC_ALREADY_EXISTS ->
+                "'topic create' with --if-not-exists uses it as it is, and so does 'queue create' without --create-topic.";
             case OFFSET_OUT_OF_RANGE ->
                 "'millrace topic describe TOPIC' shows what can be read; --from start begins there.";
             case SHARD_UNAVAILABLE, DEADLINE_EXCEEDED, NOT_LEADER, STOPPING -> unreached(text(failure), bootstrap);
