@@ -135,7 +135,10 @@ final class AmqpEnduranceIT {
     private void awaitEachWorker() {
         for (String worker : WORKERS) {
             long wanted = printedBytes(worker) + 3_000;
-            await(worker).atMost(PATIENCE).until(() -> printedBytes(worker) >= wanted);
+            await(worker)
+                    .atMost(PATIENCE)
+                    .failFast(worker + " has ended", () -> !programs.get(worker).isAlive())
+                    .until(() -> printedBytes(worker) >= wanted);
         }
     }
 

@@ -12,13 +12,15 @@ import io.netty.channel.EventLoop;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A worker's session at the broker that leads the queue, whichever that is. After a change of leader the worker joins
- * the new one under the same id, so it keeps its leases. Used on the connection's event loop.
+ * the new one under the same id, so it keeps its leases. The former leader and this broker may learn of the change in
+ * either order, so the session reacts to both. Used on the connection's event loop.
  */
 final class LedSession {
     private static final int PAUSE_MILLIS = 100;
@@ -27,6 +29,7 @@ final class LedSession {
     private final Way way;
     private final EventLoop loop;
     private final Receiver receiver;
+    private final Runnable onLeaders = this::leadersChanged;
     private @Nullable Line line;
     private QueueDispatch.@Nullable Session session;
     private int leader;
@@ -40,7 +43,16 @@ final class LedSession {
 
     /** Joins the queue at a broker. */
     interface Way {
+        /** Returns the leader, or this broker if none is known. */
         int leader();
+
+        /** Whether this broker knows the leader. */
+        boolean hasLeader();
+
+        /** Adds a listener, which any thread calls when this broker learns of another leader of any queue. */
+        void listen(Runnable listener);
+
+        void unlisten(Runnable listener);
 
         /** Whether the queue exists. The leader may learn of a new queue a moment later than this broker. */
         boolean exists();
@@ -65,6 +77,28 @@ final class LedSession {
         this.loop = loop;
         this.receiver = receiver;
         join();
+        way.listen(onLeaders);
+        followLeader(); // it may have changed before the listener was added
+    }
+
+    private void leadersChanged() {
+        try {
+            loop.execute(this::followLeader);
+        } catch (RejectedExecutionException e) {
+            way.unlisten(onLeaders); // the broker stops
+        }
+    }
+
+    /** While no leader is known the session stays where it is, since that broker may still lead. */
+    private void followLeader() {
+        if (way.hasLeader()) {
+            moved();
+        }
+    }
+
+    private void end() {
+        isOver = true;
+        way.unlisten(onLeaders);
     }
 
     private void join() {
@@ -94,7 +128,7 @@ final class LedSession {
     private void broken() {
         session = null;
         if (!way.exists()) {
-            isOver = true;
+            end();
             receiver.ended();
         } else {
             var unused = loop.schedule(this::joinAgain, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
@@ -188,7 +222,7 @@ final class LedSession {
     }
 
     void left() {
-        isOver = true;
+        end();
         QueueDispatch.Session open = session;
         session = null;
         if (open != null) {

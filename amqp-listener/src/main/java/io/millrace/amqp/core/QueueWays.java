@@ -1,6 +1,7 @@
 package io.millrace.amqp.core;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches.StartPoint;
 import io.millrace.broker.forward.RemoteQueues;
@@ -87,6 +88,24 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
             @Override
             public int leader() {
                 return QueueWays.this.leader(queue.topic());
+            }
+
+            @Override
+            public boolean hasLeader() {
+                return core.partitions()
+                                .leader(Partitions.shardOf(queue.topic(), 0))
+                                .broker()
+                        != LeaderTable.UNKNOWN;
+            }
+
+            @Override
+            public void listen(Runnable listener) {
+                core.partitions().listen(listener);
+            }
+
+            @Override
+            public void unlisten(Runnable listener) {
+                core.partitions().unlisten(listener);
             }
 
             @Override

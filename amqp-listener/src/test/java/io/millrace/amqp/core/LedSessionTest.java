@@ -28,6 +28,8 @@ final class LedSessionTest {
     private final List<String> events = new ArrayList<>();
     private final List<WorkerLine> lines = new ArrayList<>();
     private final Set<UUID> workers = new HashSet<>();
+    private final Set<Runnable> listeners = new HashSet<>();
+    private boolean hasLeader = true;
     private int leader = 1;
     private boolean exists = true;
 
@@ -37,6 +39,21 @@ final class LedSessionTest {
         @Override
         public int leader() {
             return leader;
+        }
+
+        @Override
+        public boolean hasLeader() {
+            return hasLeader;
+        }
+
+        @Override
+        public void listen(Runnable listener) {
+            listeners.add(listener);
+        }
+
+        @Override
+        public void unlisten(Runnable listener) {
+            listeners.remove(listener);
         }
 
         @Override
@@ -137,5 +154,28 @@ final class LedSessionTest {
         newest().end(BROKEN);
         socket.runPendingTasks();
         assertThat(events.subList(2, events.size())).containsExactly("drained", "ended");
+        assertThat(listeners).isEmpty();
+    }
+
+    @Test
+    void followsALeaderOfWhichThisBrokerLearnsAfterTheFormerLeader() {
+        session.credit(5, 1_000);
+        newest().moved();
+        socket.runPendingTasks();
+
+        hasLeader = false;
+        leader = -1;
+        listeners.forEach(Runnable::run);
+        socket.runPendingTasks();
+        assertThat(events).as("no leader is known").containsExactly("1 credit 5");
+
+        hasLeader = true;
+        leader = 2;
+        listeners.forEach(Runnable::run);
+        socket.runPendingTasks();
+        assertThat(events).containsExactly("1 credit 5", "1 left", "2 credit 5");
+
+        session.left();
+        assertThat(listeners).isEmpty();
     }
 }

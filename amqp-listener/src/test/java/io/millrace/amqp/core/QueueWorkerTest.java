@@ -67,6 +67,17 @@ final class QueueWorkerTest {
         }
 
         @Override
+        public boolean hasLeader() {
+            return true;
+        }
+
+        @Override
+        public void listen(Runnable listener) {}
+
+        @Override
+        public void unlisten(Runnable listener) {}
+
+        @Override
         public boolean exists() {
             return true;
         }
