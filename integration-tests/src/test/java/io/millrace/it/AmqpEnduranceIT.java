@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -96,7 +97,7 @@ final class AmqpEnduranceIT {
         Set<String> confirmed = new HashSet<>();
         int repeated = 0;
         for (String sender : senders) {
-            assertThat(programs.get(sender).waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+            assertThat(program(sender).waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
             List<String> lines = Files.readAllLines(directory.resolve(sender));
             int count = Integer.parseInt(lines.get(lines.size() - 1).replace("confirmed ", ""));
@@ -127,6 +128,10 @@ final class AmqpEnduranceIT {
                         .start());
     }
 
+    private Process program(String name) {
+        return Objects.requireNonNull(programs.get(name));
+    }
+
     private long printedBytes(String program) {
         return directory.resolve(program).toFile().length();
     }
@@ -137,7 +142,7 @@ final class AmqpEnduranceIT {
             long wanted = printedBytes(worker) + 3_000;
             await(worker)
                     .atMost(PATIENCE)
-                    .failFast(worker + " has ended", () -> !programs.get(worker).isAlive())
+                    .failFast(worker + " has ended", () -> !program(worker).isAlive())
                     .until(() -> printedBytes(worker) >= wanted);
         }
     }
