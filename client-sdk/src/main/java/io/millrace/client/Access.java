@@ -2,8 +2,6 @@ package io.millrace.client;
 
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.AccessCalls;
-import io.millrace.client.transport.Unary;
-import io.millrace.error.FaultException;
 import io.millrace.v1.AlterUserRequest;
 import io.millrace.v1.ChangeRulesRequest;
 import io.millrace.v1.CreateTokenRequest;
@@ -29,12 +27,10 @@ import org.jspecify.annotations.Nullable;
  * the client's request timeout, and throws a {@link MillraceException} on failure.
  */
 public final class Access {
-    private final ClusterView cluster;
-    private final long timeoutNanos;
+    private final UnaryCalls brokers;
 
     Access(ClusterView cluster, long timeoutNanos) {
-        this.cluster = cluster;
-        this.timeoutNanos = timeoutNanos;
+        this.brokers = new UnaryCalls(cluster, timeoutNanos);
     }
 
     /** The text of a token, for {@link ClientConfig.Builder#token}. It cannot be read again. */
@@ -151,7 +147,7 @@ public final class Access {
 
     /** Returns a token for a user. The client itself does not use it: pass it to a new client. */
     public Login login(String user, String password) {
-        var response = call(
+        var response = brokers.call(
                 AccessCalls.LOGIN,
                 LoginRequest.newBuilder().setUser(user).setPassword(password).build());
         return new Login(response.getToken(), Instant.ofEpochMilli(response.getExpiresMillis()));
@@ -159,11 +155,11 @@ public final class Access {
 
     /** Ends the token of this client. */
     public void logout() {
-        call(AccessCalls.LOGOUT, LogoutRequest.getDefaultInstance());
+        brokers.call(AccessCalls.LOGOUT, LogoutRequest.getDefaultInstance());
     }
 
     public Identity whoAmI() {
-        var response = call(AccessCalls.WHO_AM_I, WhoAmIRequest.getDefaultInstance());
+        var response = brokers.call(AccessCalls.WHO_AM_I, WhoAmIRequest.getDefaultInstance());
         return new Identity(
                 response.getUser(),
                 response.getRolesList(),
@@ -180,7 +176,7 @@ public final class Access {
     /** @param password null unless the method is {@link Method#PASSWORD} */
     public User createUser(
             String name, Method method, @Nullable String password, Collection<String> roles, boolean isAdministrator) {
-        return AccessWire.user(call(
+        return AccessWire.user(brokers.call(
                         AccessCalls.CREATE_USER,
                         CreateUserRequest.newBuilder()
                                 .setName(name)
@@ -194,7 +190,7 @@ public final class Access {
 
     /** Sets a new password, which ends the user's logins but not its other tokens. */
     public void changePassword(String user, String password) {
-        call(
+        brokers.call(
                 AccessCalls.ALTER_USER,
                 AlterUserRequest.newBuilder()
                         .setName(user)
@@ -204,7 +200,7 @@ public final class Access {
 
     /** Revokes the certificates of a user whose validity begins earlier, and ends their streams. */
     public void revokeCertificates(String user, Instant before) {
-        call(
+        brokers.call(
                 AccessCalls.ALTER_USER,
                 AlterUserRequest.newBuilder()
                         .setName(user)
@@ -213,7 +209,7 @@ public final class Access {
     }
 
     public User changeRoles(String user, Collection<String> added, Collection<String> removed) {
-        return AccessWire.user(call(
+        return AccessWire.user(brokers.call(
                         AccessCalls.ALTER_USER,
                         AlterUserRequest.newBuilder()
                                 .setName(user)
@@ -224,7 +220,7 @@ public final class Access {
     }
 
     public User setAdministrator(String user, boolean isAdministrator) {
-        return AccessWire.user(call(
+        return AccessWire.user(brokers.call(
                         AccessCalls.ALTER_USER,
                         AlterUserRequest.newBuilder()
                                 .setName(user)
@@ -235,7 +231,7 @@ public final class Access {
 
     /** Sets the namespace of a user's clients that name none. Open streams and connections stay in theirs. */
     public User setNamespace(String user, String namespace) {
-        return AccessWire.user(call(
+        return AccessWire.user(brokers.call(
                         AccessCalls.ALTER_USER,
                         AlterUserRequest.newBuilder()
                                 .setName(user)
@@ -246,13 +242,13 @@ public final class Access {
 
     /** Deletes a user with its tokens and its rules. */
     public void deleteUser(String name) {
-        call(
+        brokers.call(
                 AccessCalls.DELETE_USER,
                 DeleteUserRequest.newBuilder().setName(name).build());
     }
 
     public List<User> users() {
-        return call(AccessCalls.LIST_USERS, ListUsersRequest.getDefaultInstance()).getUsersList().stream()
+        return brokers.call(AccessCalls.LIST_USERS, ListUsersRequest.getDefaultInstance()).getUsersList().stream()
                 .map(AccessWire::user)
                 .toList();
     }
@@ -264,7 +260,7 @@ public final class Access {
      * @param name a text for people
      */
     public Login createToken(String user, String name, Duration lifetime) {
-        var response = call(
+        var response = brokers.call(
                 AccessCalls.CREATE_TOKEN,
                 CreateTokenRequest.newBuilder()
                         .setUser(user)
@@ -277,12 +273,15 @@ public final class Access {
 
     /** @param id from {@link #tokens} */
     public void revokeToken(String id) {
-        call(AccessCalls.REVOKE_TOKEN, RevokeTokenRequest.newBuilder().setId(id).build());
+        brokers.call(
+                AccessCalls.REVOKE_TOKEN,
+                RevokeTokenRequest.newBuilder().setId(id).build());
     }
 
     /** @param user empty: the user of this client; {@code *}: all users */
     public List<Token> tokens(String user) {
-        return call(
+        return brokers
+                .call(
                         AccessCalls.LIST_TOKENS,
                         ListTokensRequest.newBuilder().setUser(user).build())
                 .getTokensList()
@@ -292,7 +291,7 @@ public final class Access {
     }
 
     public void addRules(Collection<Rule> rules) {
-        call(
+        brokers.call(
                 AccessCalls.CHANGE_RULES,
                 ChangeRulesRequest.newBuilder()
                         .addAllAdd(rules.stream().map(AccessWire::rule).toList())
@@ -301,7 +300,7 @@ public final class Access {
 
     /** Removes these rules. Others remain, also if they allow the same. */
     public void removeRules(Collection<Rule> rules) {
-        call(
+        brokers.call(
                 AccessCalls.CHANGE_RULES,
                 ChangeRulesRequest.newBuilder()
                         .addAllRemove(rules.stream().map(AccessWire::rule).toList())
@@ -310,14 +309,14 @@ public final class Access {
 
     /** Returns the rules of all namespaces that the client may describe. */
     public List<Rule> rules() {
-        return call(AccessCalls.LIST_RULES, ListRulesRequest.getDefaultInstance()).getRulesList().stream()
+        return brokers.call(AccessCalls.LIST_RULES, ListRulesRequest.getDefaultInstance()).getRulesList().stream()
                 .map(AccessWire::rule)
                 .toList();
     }
 
     /** Returns whether a user may do something, and the rule that decides. */
     public Decision explain(String user, Operation operation, Kind kind, String name) {
-        var response = call(
+        var response = brokers.call(
                 AccessCalls.EXPLAIN_ACCESS,
                 ExplainAccessRequest.newBuilder()
                         .setUser(user)
@@ -337,14 +336,6 @@ public final class Access {
      */
     public UnreadyClients unreadyClients() {
         return AccessWire.unready(
-                call(AccessCalls.LIST_UNREADY_CLIENTS, ListUnreadyClientsRequest.getDefaultInstance()));
-    }
-
-    private <Q, R> R call(Unary<Q, R> unary, Q request) {
-        try {
-            return cluster.rpc().call(unary, request, timeoutNanos);
-        } catch (FaultException e) {
-            throw Failures.of(e);
-        }
+                brokers.call(AccessCalls.LIST_UNREADY_CLIENTS, ListUnreadyClientsRequest.getDefaultInstance()));
     }
 }

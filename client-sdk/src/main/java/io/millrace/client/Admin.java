@@ -51,12 +51,14 @@ public final class Admin {
     private final PartitionCalls calls;
     private final Positions positions;
     private final long timeoutNanos;
+    private final UnaryCalls brokers;
 
     Admin(ClusterView cluster, Positions positions, long timeoutNanos) {
         this.cluster = cluster;
         this.calls = new PartitionCalls(cluster);
         this.positions = positions;
         this.timeoutNanos = timeoutNanos;
+        this.brokers = new UnaryCalls(cluster, timeoutNanos);
     }
 
     public TopicDescription createTopic(NewTopic topic) {
@@ -93,7 +95,7 @@ public final class Admin {
                 .setBeside(topic.beside())
                 .setValidateOnly(validateOnly)
                 .build();
-        return Wire.topic(call(Unary.CREATE_TOPIC, request).getTopic());
+        return Wire.topic(brokers.call(Unary.CREATE_TOPIC, request).getTopic());
     }
 
     /** Returns all topics, sorted by name, without the offsets and sizes of their partitions. */
@@ -102,7 +104,7 @@ public final class Admin {
         ListTopicsRequest.Builder request = ListTopicsRequest.newBuilder().setPageSize(TOPICS_PER_PAGE);
         ListTopicsResponse page;
         do {
-            page = call(Unary.LIST_TOPICS, request.build());
+            page = brokers.call(Unary.LIST_TOPICS, request.build());
             page.getTopicsList().forEach(topic -> all.add(Wire.topic(topic)));
             if (page.getHasMore()) { // a broker without support for pages returns all topics
                 request.setAfter(all.get(all.size() - 1).name());
@@ -116,12 +118,14 @@ public final class Admin {
     public TopicDescription describeTopic(String name) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setName(name).build();
-        return Wire.topic(call(Unary.DESCRIBE_TOPIC, request).getTopic());
+        return Wire.topic(brokers.call(Unary.DESCRIBE_TOPIC, request).getTopic());
     }
 
     /** Deletes a topic and its records permanently. */
     public void deleteTopic(String name) {
-        call(Unary.DELETE_TOPIC, DeleteTopicRequest.newBuilder().setName(name).build());
+        brokers.call(
+                Unary.DELETE_TOPIC,
+                DeleteTopicRequest.newBuilder().setName(name).build());
         cluster.forget(name);
     }
 
@@ -137,7 +141,7 @@ public final class Admin {
                 .putAllSet(set)
                 .addAllReset(reset)
                 .build();
-        return Wire.topic(call(Unary.ALTER_TOPIC_CONFIG, request).getTopic());
+        return Wire.topic(brokers.call(Unary.ALTER_TOPIC_CONFIG, request).getTopic());
     }
 
     /**
@@ -149,7 +153,8 @@ public final class Admin {
     public TopicDescription addPartitions(String name, int count) {
         AddPartitionsRequest request =
                 AddPartitionsRequest.newBuilder().setName(name).setCount(count).build();
-        TopicDescription topic = Wire.topic(call(Unary.ADD_PARTITIONS, request).getTopic());
+        TopicDescription topic =
+                Wire.topic(brokers.call(Unary.ADD_PARTITIONS, request).getTopic());
         cluster.forget(name);
         return topic;
     }
@@ -167,7 +172,7 @@ public final class Admin {
         starts.forEach((partition, start) ->
                 request.addPartitionsBuilder().setPartition(partition).setLogStart(start));
         SortedMap<Integer, Long> begun = new TreeMap<>();
-        call(Unary.TRIM_TOPIC, request.build())
+        brokers.call(Unary.TRIM_TOPIC, request.build())
                 .getPartitionsList()
                 .forEach(one -> begun.put(one.getPartition(), one.getLogStart()));
         return begun;
@@ -178,7 +183,7 @@ public final class Admin {
      * does not respond.
      */
     public ClusterDescription describeCluster() {
-        return Wire.cluster(call(
+        return Wire.cluster(brokers.call(
                 Unary.DESCRIBE_CLUSTER,
                 DescribeClusterRequest.newBuilder().setWithHealth(true).build()));
     }
@@ -190,7 +195,7 @@ public final class Admin {
      * @param of only metrics of these topics, groups or queues; empty: all
      */
     public FigureHistory history(Collection<String> figures, Collection<String> of) {
-        ReadHistoryResponse answer = call(
+        ReadHistoryResponse answer = brokers.call(
                 Unary.READ_HISTORY,
                 ReadHistoryRequest.newBuilder()
                         .addAllFigures(figures)
@@ -315,7 +320,7 @@ public final class Admin {
      * brokers that began with them. Throws {@link InvalidRequestException} while the broker uses such a certificate.
      */
     public void revokeCertificates(int broker, Instant before) {
-        call(
+        brokers.call(
                 Unary.CHANGE_BROKER,
                 ChangeBrokerRequest.newBuilder()
                         .setChange(BrokerChange.REVOKE_CERTIFICATES)
@@ -331,7 +336,7 @@ public final class Admin {
      * @return the formats, as {@link ClusterDescription#formats}
      */
     public int finalizeFormats() {
-        return call(Unary.FINALIZE_FORMATS, FinalizeFormatsRequest.getDefaultInstance())
+        return brokers.call(Unary.FINALIZE_FORMATS, FinalizeFormatsRequest.getDefaultInstance())
                 .getFormats();
     }
 
@@ -341,7 +346,7 @@ public final class Admin {
                 .setBroker(broker)
                 .setSuccessor(successor)
                 .build();
-        return call(Unary.CHANGE_BROKER, request).getMovesList().stream()
+        return brokers.call(Unary.CHANGE_BROKER, request).getMovesList().stream()
                 .map(Wire::move)
                 .toList();
     }
@@ -382,13 +387,5 @@ public final class Admin {
     /** Returns the committed positions of a group on all partitions of a topic, sorted by partition number. */
     public List<GroupPosition> positions(String group, String topic) {
         return positions.of(group, topic);
-    }
-
-    private <Q, R> R call(Unary<Q, R> unary, Q request) {
-        try {
-            return cluster.rpc().call(unary, request, timeoutNanos);
-        } catch (FaultException e) {
-            throw Failures.of(e);
-        }
     }
 }

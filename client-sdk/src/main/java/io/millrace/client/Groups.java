@@ -2,7 +2,6 @@ package io.millrace.client;
 
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.Unary;
-import io.millrace.error.FaultException;
 import io.millrace.v1.DeleteGroupRequest;
 import io.millrace.v1.DescribeGroupRequest;
 import io.millrace.v1.ExplainGroupRequest;
@@ -19,12 +18,10 @@ import java.util.List;
  * throws an {@link IndeterminateException}: check the result before a retry.
  */
 public final class Groups {
-    private final ClusterView cluster;
-    private final long timeoutNanos;
+    private final UnaryCalls brokers;
 
     Groups(ClusterView cluster, long timeoutNanos) {
-        this.cluster = cluster;
-        this.timeoutNanos = timeoutNanos;
+        this.brokers = new UnaryCalls(cluster, timeoutNanos);
     }
 
     /**
@@ -41,21 +38,22 @@ public final class Groups {
 
     /** Returns all groups, sorted by name. */
     public Listing list() {
-        var response = call(Unary.LIST_GROUPS, ListGroupsRequest.getDefaultInstance());
+        var response = brokers.call(Unary.LIST_GROUPS, ListGroupsRequest.getDefaultInstance());
         return new Listing(
                 response.getGroupsList().stream().map(GroupWire::summary).toList(), response.getProblemsList());
     }
 
     /** Returns the members, the partitions and the lag of a group. */
     public GroupDescription describe(String group) {
-        return GroupWire.description(call(
+        return GroupWire.description(brokers.call(
                 Unary.DESCRIBE_GROUP,
                 DescribeGroupRequest.newBuilder().setGroup(group).build()));
     }
 
     /** Returns for each partition why its records are not delivered. */
     public List<DeliveryReason> explain(String group) {
-        return call(
+        return brokers
+                .call(
                         Unary.EXPLAIN_GROUP,
                         ExplainGroupRequest.newBuilder().setGroup(group).build())
                 .getPartitionsList()
@@ -95,7 +93,7 @@ public final class Groups {
     }
 
     private List<ResetPosition> reset(ResetGroupRequest.Builder request) {
-        return call(Unary.RESET_GROUP, request.build()).getResultsList().stream()
+        return brokers.call(Unary.RESET_GROUP, request.build()).getResultsList().stream()
                 .map(GroupWire::reset)
                 .toList();
     }
@@ -105,7 +103,7 @@ public final class Groups {
      * after restarts. Returns the number of paused partitions.
      */
     public int pause(String group, GroupScope scope) {
-        return call(
+        return brokers.call(
                         Unary.PAUSE_GROUP,
                         PauseGroupRequest.newBuilder()
                                 .setGroup(group)
@@ -117,7 +115,7 @@ public final class Groups {
 
     /** Ends a pause. Returns how many partitions are still paused. */
     public int resume(String group, GroupScope scope) {
-        return call(
+        return brokers.call(
                         Unary.RESUME_GROUP,
                         ResumeGroupRequest.newBuilder()
                                 .setGroup(group)
@@ -134,16 +132,8 @@ public final class Groups {
      *     {@link InvalidRequestException}
      */
     public void delete(String group, boolean force) {
-        call(
+        brokers.call(
                 Unary.DELETE_GROUP,
                 DeleteGroupRequest.newBuilder().setGroup(group).setForce(force).build());
-    }
-
-    private <Q, R> R call(Unary<Q, R> unary, Q request) {
-        try {
-            return cluster.rpc().call(unary, request, timeoutNanos);
-        } catch (FaultException e) {
-            throw Failures.of(e);
-        }
     }
 }

@@ -2,7 +2,6 @@ package io.millrace.client;
 
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.Unary;
-import io.millrace.error.FaultException;
 import io.millrace.v1.CreateNamespaceRequest;
 import io.millrace.v1.DeleteNamespaceRequest;
 import io.millrace.v1.ListNamespacesRequest;
@@ -15,12 +14,10 @@ import java.util.List;
  * {@link MillraceException} on failure.
  */
 public final class Namespaces {
-    private final ClusterView cluster;
-    private final long timeoutNanos;
+    private final UnaryCalls brokers;
 
     Namespaces(ClusterView cluster, long timeoutNanos) {
-        this.cluster = cluster;
-        this.timeoutNanos = timeoutNanos;
+        this.brokers = new UnaryCalls(cluster, timeoutNanos);
     }
 
     /**
@@ -32,14 +29,15 @@ public final class Namespaces {
 
     /** Creates a namespace. Needs an administrator. */
     public void create(String name) {
-        var unused = call(
+        var unused = brokers.call(
                 Unary.CREATE_NAMESPACE,
                 CreateNamespaceRequest.newBuilder().setName(name).build());
     }
 
     /** Returns the namespaces that the client may use, sorted by name. */
     public List<Summary> list() {
-        ListNamespacesResponse response = call(Unary.LIST_NAMESPACES, ListNamespacesRequest.getDefaultInstance());
+        ListNamespacesResponse response =
+                brokers.call(Unary.LIST_NAMESPACES, ListNamespacesRequest.getDefaultInstance());
         return response.getNamespacesList().stream()
                 .map(one -> new Summary(
                         one.getName(), one.getName().equals(response.getCurrent()), one.getTopics(), one.getQueues()))
@@ -48,16 +46,8 @@ public final class Namespaces {
 
     /** Deletes a namespace with its exchanges and rules. It must have no topics, groups or users. Needs an administrator. */
     public void delete(String name) {
-        var unused = call(
+        var unused = brokers.call(
                 Unary.DELETE_NAMESPACE,
                 DeleteNamespaceRequest.newBuilder().setName(name).build());
-    }
-
-    private <Q, R> R call(Unary<Q, R> unary, Q request) {
-        try {
-            return cluster.rpc().call(unary, request, timeoutNanos);
-        } catch (FaultException e) {
-            throw Failures.of(e);
-        }
     }
 }

@@ -50,10 +50,12 @@ public final class Queues {
 
     private final ClusterView cluster;
     private final long timeoutNanos;
+    private final UnaryCalls brokers;
 
     Queues(ClusterView cluster, long timeoutNanos) {
         this.cluster = cluster;
         this.timeoutNanos = timeoutNanos;
+        this.brokers = new UnaryCalls(cluster, timeoutNanos);
     }
 
     /**
@@ -62,7 +64,7 @@ public final class Queues {
      * @param fromStart true: the queue also delivers the records that the topic contains already; false: only new ones
      */
     public QueueSummary create(String queue, String topic, boolean fromStart, QueueSettings settings) {
-        return summary(call(
+        return summary(brokers.call(
                         Unary.CREATE_QUEUE,
                         CreateQueueRequest.newBuilder()
                                 .setQueue(queue)
@@ -74,11 +76,11 @@ public final class Queues {
     }
 
     /**
-     * Creates a queue together with its topic, which has one partition. This takes one step, so programs can create
-     * thousands of queues a second. Producers publish to the topic.
+     * Creates a queue together with its topic, which has one partition. This takes one step, and concurrent calls
+     * share a log entry. Producers publish to the topic.
      */
     public QueueSummary createWithTopic(String queue, String topic, QueueSettings settings) {
-        return summary(call(
+        return summary(brokers.call(
                         Unary.CREATE_QUEUE,
                         CreateQueueRequest.newBuilder()
                                 .setQueue(queue)
@@ -106,13 +108,13 @@ public final class Queues {
 
     /** Returns all queues, sorted by name. */
     public List<QueueSummary> list() {
-        return call(Unary.LIST_QUEUES, ListQueuesRequest.getDefaultInstance()).getQueuesList().stream()
+        return brokers.call(Unary.LIST_QUEUES, ListQueuesRequest.getDefaultInstance()).getQueuesList().stream()
                 .map(Queues::summary)
                 .toList();
     }
 
     public QueueDescription describe(String queue) {
-        DescribeQueueResponse response = call(
+        DescribeQueueResponse response = brokers.call(
                 Unary.DESCRIBE_QUEUE,
                 DescribeQueueRequest.newBuilder().setQueue(queue).build());
         return new QueueDescription(
@@ -146,7 +148,7 @@ public final class Queues {
         Map<Integer, QueuePartitionReason> found = new TreeMap<>();
         Set<Endpoint> asked = new HashSet<>();
         Deque<Endpoint> open = new ArrayDeque<>();
-        take(call(Unary.EXPLAIN_QUEUE, request), found, open);
+        take(brokers.call(Unary.EXPLAIN_QUEUE, request), found, open);
         while (!open.isEmpty()) {
             Endpoint leader = open.remove();
             if (asked.add(leader)) {
@@ -186,7 +188,7 @@ public final class Queues {
 
     /** Changes the settings of a queue, except for the duration of its leases. */
     public QueueSummary alter(String queue, QueueSettings settings) {
-        return summary(call(
+        return summary(brokers.call(
                         Unary.ALTER_QUEUE,
                         AlterQueueRequest.newBuilder()
                                 .setQueue(queue)
@@ -202,7 +204,7 @@ public final class Queues {
      *     {@link InvalidRequestException}
      */
     public void delete(String queue, boolean force) {
-        var unused = call(
+        var unused = brokers.call(
                 Unary.DELETE_QUEUE,
                 DeleteQueueRequest.newBuilder().setQueue(queue).setForce(force).build());
     }
@@ -213,7 +215,7 @@ public final class Queues {
      * @param force as for {@link #delete}
      */
     public void deleteWithTopic(String queue, boolean force) {
-        var unused = call(
+        var unused = brokers.call(
                 Unary.DELETE_QUEUE,
                 DeleteQueueRequest.newBuilder()
                         .setQueue(queue)
@@ -245,7 +247,7 @@ public final class Queues {
             boolean isMore = isDead ? partition.dead() > 0 : partition.returned() > 0;
             long from = 0;
             while (isMore && found.size() < limit) {
-                BrowseQueueResponse page = call(
+                BrowseQueueResponse page = brokers.call(
                         Unary.BROWSE_QUEUE,
                         BrowseQueueRequest.newBuilder()
                                 .setQueue(queue)
@@ -309,7 +311,7 @@ public final class Queues {
      * @return the number of messages, and the offset at which to continue if the limit was reached
      */
     public RedriveStep redrive(String queue, int partition, long fromOffset, Redrive which) {
-        RedriveQueueResponse response = call(
+        RedriveQueueResponse response = brokers.call(
                 Unary.REDRIVE_QUEUE,
                 redriveRequest(queue, which)
                         .setPartition(partition)
@@ -332,7 +334,7 @@ public final class Queues {
     }
 
     private long redrive(String queue, Redrive which, boolean dryRun) {
-        return call(
+        return brokers.call(
                         Unary.REDRIVE_QUEUE,
                         redriveRequest(queue, which).setDryRun(dryRun).build())
                 .getMessages();
@@ -369,7 +371,7 @@ public final class Queues {
     }
 
     private List<QueueRewind> rewind(RewindQueueRequest.Builder request) {
-        return call(Unary.REWIND_QUEUE, request.build()).getPartitionsList().stream()
+        return brokers.call(Unary.REWIND_QUEUE, request.build()).getPartitionsList().stream()
                 .map(one -> new QueueRewind(one.getPartition(), one.getFrom(), one.getTo()))
                 .toList();
     }
@@ -406,7 +408,7 @@ public final class Queues {
     }
 
     private long purge(PurgeQueueRequest.Builder request) {
-        return call(Unary.PURGE_QUEUE, request.build()).getMessages();
+        return brokers.call(Unary.PURGE_QUEUE, request.build()).getMessages();
     }
 
     /**
@@ -417,7 +419,7 @@ public final class Queues {
      * @return false if the key was parked already
      */
     public boolean park(String queue, byte[] key, String reason) {
-        return call(
+        return brokers.call(
                         Unary.PARK_KEY,
                         ParkKeyRequest.newBuilder()
                                 .setQueue(queue)
@@ -429,7 +431,7 @@ public final class Queues {
 
     /** Resumes the delivery of a key after {@link #park}. Returns false if the key was not parked. */
     public boolean unpark(String queue, byte[] key) {
-        return call(
+        return brokers.call(
                         Unary.UNPARK_KEY,
                         UnparkKeyRequest.newBuilder()
                                 .setQueue(queue)
@@ -462,7 +464,7 @@ public final class Queues {
     }
 
     private void postpone(PostponeMessageRequest.Builder request) {
-        var unused = call(Unary.POSTPONE_MESSAGE, request.build());
+        var unused = brokers.call(Unary.POSTPONE_MESSAGE, request.build());
     }
 
     private static io.millrace.v1.QueueSettings settings(QueueSettings settings) {
@@ -507,13 +509,5 @@ public final class Queues {
                                 settings.getDiscard()),
                         settings.getDeadLetterTopic()),
                 wire.getInTransition());
-    }
-
-    private <Q, R> R call(Unary<Q, R> unary, Q request) {
-        try {
-            return cluster.rpc().call(unary, request, timeoutNanos);
-        } catch (FaultException e) {
-            throw Failures.of(e);
-        }
     }
 }

@@ -38,7 +38,7 @@ class DeclaredQueuesIT {
             List<Long> pids = cluster.ids().stream().map(cluster::pid).toList();
             double cold = create(client, "first-");
             double idleBefore = settledCores(pids);
-            long heapBefore = heap(pids);
+            long heapBefore = ProcessCost.liveHeapBytes(pids);
 
             double warm = create(client, "queue-");
             assertThat(client.queues().list()).hasSize(2 * QUEUES);
@@ -49,7 +49,7 @@ class DeclaredQueuesIT {
                     CALLERS,
                     warm,
                     cold,
-                    (double) (heap(pids) - heapBefore) / QUEUES / 3,
+                    (double) (ProcessCost.liveHeapBytes(pids) - heapBefore) / QUEUES / 3,
                     idle * 100,
                     idleBefore * 100);
         }
@@ -77,9 +77,5 @@ class DeclaredQueuesIT {
     private static double settledCores(List<Long> pids) throws InterruptedException {
         var unused = ProcessCost.idleCores(pids, STRETCH);
         return ProcessCost.idleCores(pids, STRETCH);
-    }
-
-    private static long heap(List<Long> pids) {
-        return pids.stream().mapToLong(ProcessCost::liveHeapBytes).sum();
     }
 }

@@ -48,14 +48,14 @@ class ManyQueuesIT {
             }
             List<Long> pids = cluster.ids().stream().map(cluster::pid).toList();
             double idleBefore = ProcessCost.idleCores(pids, STRETCH);
-            long heapBefore = heap(pids);
+            long heapBefore = ProcessCost.liveHeapBytes(pids);
 
             long begun = System.nanoTime();
             create(client);
             double created = secondsSince(begun);
             assertThat(client.queues().list()).hasSize(QUEUES);
             double idleAfter = ProcessCost.idleCores(pids, STRETCH);
-            long heapAfter = heap(pids);
+            long heapAfter = ProcessCost.liveHeapBytes(pids);
 
             int leader = cluster.leader("topic-0", 0);
             cluster.kill(leader);
@@ -108,10 +108,6 @@ class ManyQueuesIT {
             assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
             assertThat(worker).isNotNull();
         }
-    }
-
-    private static long heap(List<Long> pids) {
-        return pids.stream().mapToLong(ProcessCost::liveHeapBytes).sum();
     }
 
     private static double secondsSince(long nanos) {

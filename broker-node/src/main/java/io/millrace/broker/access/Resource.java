@@ -24,6 +24,11 @@ public record Resource(Kind kind, String name) {
         NAMESPACE;
 
         /** Returns the word for messages and commands. */
+        /** Whether a namespace contains the resources of this kind. */
+        public boolean isInNamespace() {
+            return this != CLUSTER && this != NAMESPACE;
+        }
+
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }

@@ -103,7 +103,7 @@ public final class Rules {
     /** Returns the rules for a resource, and those for the namespace that contains it. */
     private List<Rule> applying(Namespace namespace, Resource resource) {
         List<Rule> rules = matching(namespace, resource);
-        if (resource.kind() != Resource.Kind.CLUSTER && resource.kind() != Resource.Kind.NAMESPACE) {
+        if (resource.kind().isInNamespace()) {
             rules.addAll(matching(namespace, Resource.namespace(namespace)));
         }
         return rules;

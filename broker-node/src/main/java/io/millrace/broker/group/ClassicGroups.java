@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -108,12 +109,15 @@ public record ClassicGroups(
             CommandResult result = commands.here(
                     home.id(),
                     new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong())),
-                    "group/" + name.name(),
+                    GroupName.resource(name),
                     deadlineNanos);
-            group = ((CommandResult.GroupCreated) accepted(result, "group/" + name.name())).group();
+            group = ((CommandResult.GroupCreated) accepted(result, GroupName.resource(name))).group();
         }
         if (group.state() != Group.State.LIVE) {
-            throw Fault.of(ErrorCode.GROUP_NOT_READY, "group/" + name.name(), "The group is being deleted. Try again.")
+            throw Fault.of(
+                            ErrorCode.GROUP_NOT_READY,
+                            GroupName.resource(name),
+                            "The group is being deleted. Try again.")
                     .asException();
         }
         MembersRow.Stored members =
@@ -129,7 +133,7 @@ public record ClassicGroups(
     private MembersRow.Stored convert(Shard home, Group group, long deadlineNanos) {
         refuseNativeMembers(home, group, deadlineNanos);
         int generation = (int) Math.min(Integer.MAX_VALUE, highestEpoch(group.id(), deadlineNanos));
-        String resource = "group/" + QualifiedName.ofKey(group.name()).name();
+        String resource = GroupName.resource(QualifiedName.ofKey(group.name()));
         var unused = accepted(
                 Waiting.await(
                         home.putMembers(group.id(), generation, 0, ByteBuffer.allocate(0), deadlineNanos),
@@ -141,7 +145,7 @@ public record ClassicGroups(
     }
 
     private void refuseNativeMembers(Shard home, Group group, long deadlineNanos) {
-        String resource = "group/" + QualifiedName.ofKey(group.name()).name();
+        String resource = GroupName.resource(QualifiedName.ofKey(group.name()));
         var view = Waiting.await(coordinator.view(group.id()), resource, deadlineNanos, nanos);
         if ((view != null && !view.members().isEmpty())
                 || home.groups().owners(group.id()).stream().anyMatch(one -> one.owner() != null)) {
@@ -216,7 +220,7 @@ public record ClassicGroups(
     }
 
     private void execute(Opened group, int shard, ShardCommand command, long deadlineNanos) {
-        String resource = "group/" + group.name().name();
+        String resource = GroupName.resource(group.name());
         var unused = accepted(commands.execute(shard, command, resource, deadlineNanos), resource);
     }
 
@@ -253,7 +257,7 @@ public record ClassicGroups(
         List<PositionStanding> all = new ArrayList<>();
         for (CompletableFuture<List<PositionStanding>> one :
                 positions.all(shards, group, deadlineNanos).values()) {
-            all.addAll(Waiting.await(one, "group/" + group, deadlineNanos, nanos));
+            all.addAll(Waiting.await(one, GroupName.resource(group.toString()), deadlineNanos, nanos));
         }
         return all;
     }

@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
@@ -149,7 +150,7 @@ public final class GroupCoordinator {
         if (ShardCommands.hasClassicMembers(home, group)) {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
-                            "group/" + name.name(),
+                            GroupName.resource(name),
                             "The group has members that use Kafka's protocol. Stop them, or use another name.")
                     .asException();
         }
@@ -194,7 +195,7 @@ public final class GroupCoordinator {
             return known;
         }
         ShardCommand create = new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong()));
-        String resource = "group/" + name.name();
+        String resource = GroupName.resource(name);
         CommandResult result = commands.here(partitions.home(name), create, resource, deadlineNanos);
         if (result instanceof CommandResult.GroupCreated created) {
             return created.group();
@@ -206,7 +207,7 @@ public final class GroupCoordinator {
     }
 
     private CommandResult execute(Shard home, ShardCommand command, String name, long deadlineNanos) {
-        String resource = "group/" + name;
+        String resource = GroupName.resource(name);
         CommandResult result = Waiting.await(home.execute(command, deadlineNanos), resource, deadlineNanos, nanos);
         if (result instanceof CommandResult.Refused refused) {
             throw refused.fault(resource).asException();
@@ -224,7 +225,7 @@ public final class GroupCoordinator {
         if (added.isEmpty()) {
             return;
         }
-        ClusterImage image = partitions.currentImage("group/" + joining.group());
+        ClusterImage image = partitions.currentImage(GroupName.resource(joining.group()));
         Namespace namespace = QualifiedName.ofKey(group.name()).namespace();
         List<Subscription> subscriptions = new ArrayList<>();
         for (String name : added) {

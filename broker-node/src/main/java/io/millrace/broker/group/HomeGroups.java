@@ -2,6 +2,7 @@ package io.millrace.broker.group;
 
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
@@ -25,7 +26,7 @@ record HomeGroups(Partitions partitions) {
         }
 
         String resource() {
-            return "group/" + name().name();
+            return GroupName.resource(name());
         }
     }
 
@@ -38,7 +39,10 @@ record HomeGroups(Partitions partitions) {
         Shard home = partitions.shard(partitions.home(name));
         Group group = home.groups().get(name.key());
         if (group == null) {
-            throw Fault.of(ErrorCode.UNKNOWN_GROUP, "group/" + name.name(), "There is no such group. List the groups.")
+            throw Fault.of(
+                            ErrorCode.UNKNOWN_GROUP,
+                            GroupName.resource(name),
+                            "There is no such group. List the groups.")
                     .asException();
         }
         return new HomeGroup(home, group);

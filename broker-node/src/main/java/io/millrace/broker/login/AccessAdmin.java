@@ -254,8 +254,11 @@ public final class AccessAdmin {
     public Rules.Decision explain(Caller caller, String user, Operation operation, Resource resource) {
         Access access = requireSecured(caller);
         if (!user.equals(caller.user())) {
-            boolean isWithin = resource.kind() != Resource.Kind.CLUSTER && resource.kind() != Resource.Kind.NAMESPACE;
-            require(caller, Operation.DESCRIBE, isWithin ? Resource.namespace(caller.namespace()) : resource);
+
+            require(
+                    caller,
+                    Operation.DESCRIBE,
+                    resource.kind().isInNamespace() ? Resource.namespace(caller.namespace()) : resource);
         }
         Caller asked =
                 new Caller(known(user).name(), "", new Login(new Credential.Checked()), caller.namespace(), access);

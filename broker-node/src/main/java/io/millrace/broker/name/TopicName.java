@@ -36,7 +36,7 @@ public final class TopicName {
                 ? null
                 : Fault.of(
                         ErrorCode.INVALID_GROUP_NAME,
-                        "group/" + printable(name),
+                        GroupName.resource(printable(name)),
                         "A group name has 1 to " + maxBytes + " bytes in UTF-8 and no control characters.");
     }
 

@@ -44,4 +44,9 @@ public final class ProcessCost {
                 .mapToLong(Duration::toNanos)
                 .sum();
     }
+
+    /** Returns the live heap of several processes together. */
+    public static long liveHeapBytes(List<Long> pids) {
+        return pids.stream().mapToLong(pid -> liveHeapBytes(pid)).sum();
+    }
 }

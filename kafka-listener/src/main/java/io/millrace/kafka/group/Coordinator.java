@@ -7,6 +7,7 @@ import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -81,8 +82,8 @@ public final class Coordinator {
                         if (failure == null) {
                             answer.complete(value);
                         } else {
-                            answer.completeExceptionally(
-                                    Waiting.faultOf(failure, "group/" + name).asException());
+                            answer.completeExceptionally(Waiting.faultOf(failure, GroupName.resource(name))
+                                    .asException());
                         }
                     });
         });

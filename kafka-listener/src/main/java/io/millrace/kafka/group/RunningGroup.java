@@ -4,6 +4,7 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.name.GroupName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.kafka.fault.KafkaError;
@@ -223,7 +224,7 @@ final class RunningGroup {
         schedule();
         Fault moved = Fault.of(
                 ErrorCode.NOT_LEADER,
-                "group/" + opened.name().name(),
+                GroupName.resource(opened.name()),
                 "This broker does not coordinate the group any more.");
         joins.values().forEach(one -> one.completeExceptionally(moved.asException()));
         syncs.values().forEach(one -> one.completeExceptionally(moved.asException()));

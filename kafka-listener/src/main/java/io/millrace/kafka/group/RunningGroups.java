@@ -3,6 +3,7 @@ package io.millrace.kafka.group;
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -159,7 +160,7 @@ final class RunningGroups {
         }
         return Fault.of(
                         ErrorCode.SHARD_UNAVAILABLE,
-                        "group/" + name.name(),
+                        GroupName.resource(name),
                         "The cluster's formats are too old for groups of Kafka clients. Run 'millrace cluster finalize'.")
                 .asException();
     }

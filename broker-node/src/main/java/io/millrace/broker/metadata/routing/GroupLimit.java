@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -58,7 +59,7 @@ final class GroupLimit {
         if (taken.groups() > share) {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
-                            "group/" + QualifiedName.ofKey(name).name(),
+                            GroupName.resource(QualifiedName.ofKey(name)),
                             "The group is not created: the cluster has as many groups as limits.groups allows (" + most
                                     + "). Delete groups that are no longer used, or raise the limit on all brokers.",
                             new Fault.LimitHit("limits.groups", most, most))

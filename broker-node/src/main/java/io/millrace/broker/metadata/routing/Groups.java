@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.routing;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
@@ -44,7 +45,7 @@ public final class Groups {
         if (found == null) {
             throw Fault.of(
                             ErrorCode.UNKNOWN_GROUP,
-                            "group/" + name.name(),
+                            GroupName.resource(name),
                             "There is no such group. A group begins with the first claim of its members.")
                     .asException();
         }
@@ -63,7 +64,7 @@ public final class Groups {
         if (found != null && found.hasMembers()) {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
-                            "group/" + name.name(),
+                            GroupName.resource(name),
                             "The group has members, among which its coordinator shares the partitions. Join it, stop them, or read under another name.")
                     .asException();
         }
@@ -73,13 +74,13 @@ public final class Groups {
         CommandResult result = commands.execute(
                 partitions.home(name),
                 new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong())),
-                "group/" + name.name(),
+                GroupName.resource(name),
                 deadlineNanos);
         if (result instanceof CommandResult.GroupCreated created) {
             return remember(name, created.group().id());
         }
         if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault("group/" + name.name()).asException();
+            throw refused.fault(GroupName.resource(name)).asException();
         }
         throw new IllegalStateException("not an answer of this command: " + result);
     }

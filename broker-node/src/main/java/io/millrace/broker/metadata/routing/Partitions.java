@@ -6,6 +6,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -188,7 +189,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         if (current.slots().isEmpty()) {
             throw Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
-                            "group/" + group.name(),
+                            GroupName.resource(group.name()),
                             "The cluster is not formed yet. Try again.")
                     .asException();
         }

@@ -81,9 +81,7 @@ final class AccessWire {
 
     /** @param current the namespace of the call */
     static AccessRule rule(Rule rule, Namespace current) {
-        boolean isImplied = rule.namespace().equals(current)
-                || rule.kind() == Resource.Kind.CLUSTER
-                || rule.kind() == Resource.Kind.NAMESPACE;
+        boolean isImplied = rule.namespace().equals(current) || !rule.kind().isInNamespace();
         return AccessRule.newBuilder()
                 .setNamespace(isImplied ? "" : rule.namespace().name())
                 .setDeny(rule.effect() == Rule.Effect.DENY)

@@ -21,6 +21,7 @@ import io.millrace.broker.group.state.GroupView.MemberView;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
@@ -322,7 +323,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                 value = wallClock.millis() - request.getBackMillis();
             }
             default ->
-                throw Errors.invalid("group/" + request.getGroup(), "Say where to: point or back_millis.")
+                throw Errors.invalid(GroupName.resource(request.getGroup()), "Say where to: point or back_millis.")
                         .asException();
         }
         ResetGroupResponse.Builder response = ResetGroupResponse.newBuilder();

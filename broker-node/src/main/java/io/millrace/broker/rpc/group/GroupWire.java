@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.WireBytes;
 import io.millrace.error.Fault;
@@ -45,7 +46,7 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
     private static final int PINGS = 4;
 
     Joining joining(JoinRequest.Hello hello, String host) {
-        String resource = "group/" + hello.getGroup();
+        String resource = GroupName.resource(hello.getGroup());
         if (hello.getTopicsCount() == 0 || hello.getTopicsCount() > MOST_TOPICS) {
             throw Errors.invalid(resource, "A member reads 1 to " + MOST_TOPICS + " topics.")
                     .asException();

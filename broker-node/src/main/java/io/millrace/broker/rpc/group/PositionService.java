@@ -8,6 +8,7 @@ import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.group.Positions;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
@@ -67,7 +68,9 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     private ClaimResponse claimHere(ClaimRequest request) {
         UUID member = WireBytes.idOrNull(request.getMemberId(), "member_id");
         if (member == null) {
-            throw Errors.invalid("group/" + request.getGroup(), "member_id is missing: 16 bytes that the member chose.")
+            throw Errors.invalid(
+                            GroupName.resource(request.getGroup()),
+                            "member_id is missing: 16 bytes that the member chose.")
                     .asException();
         }
         List<Positions.ClaimPart> parts = request.getPartsList().stream()

@@ -5,6 +5,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.name.GroupName;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
@@ -131,7 +132,7 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
                                     .allMatch(number ->
                                             number < topic.partitions().size());
                 });
-        return isComplete ? image : core.core().partitions().currentImage("group/" + group);
+        return isComplete ? image : core.core().partitions().currentImage(GroupName.resource(group));
     }
 
     private Set<Integer> shards(Call call, ClusterImage image, @Nullable Map<String, List<Integer>> wanted) {
