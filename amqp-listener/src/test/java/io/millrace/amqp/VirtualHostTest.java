@@ -19,6 +19,7 @@ import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueSummary;
 import io.millrace.error.ErrorCode;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -89,6 +90,15 @@ final class VirtualHostTest {
             }
         }
         assertThat(acme.queues().list()).map(QueueSummary::name).contains("dead", "jobs");
+    }
+
+    @Test
+    void deletingAVirtualHostClosesItsConnections() throws Exception {
+        acme.namespaces().create("brief");
+        Connection connection = connect("ann", "brief");
+        acme.namespaces().delete("brief");
+        await().atMost(Duration.ofSeconds(30)).until(() -> !connection.isOpen());
+        assertThat(connection.getCloseReason()).hasMessageContaining("CONNECTION_FORCED - vhost 'brief' is deleted");
     }
 
     @Test

@@ -355,6 +355,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Closes the connection if its virtual host was deleted. */
+    void checkVhost() {
+        if (handshake.isOpen() && !services.namespaces().exists(caller.namespace())) {
+            fail(
+                    new AmqpException(
+                            ReplyCode.CONNECTION_FORCED,
+                            "vhost '" + caller.namespace().name() + "' is deleted"),
+                    0);
+        }
+    }
+
     /** Returns the certificate that the client has shown. */
     private ClientCertificate certificate() {
         SslHandler tls = socket.pipeline().get(SslHandler.class);

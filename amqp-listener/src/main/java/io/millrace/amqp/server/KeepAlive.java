@@ -82,6 +82,7 @@ final class KeepAlive {
         if (heartbeat.isStalled(nanos.getAsLong())) {
             disconnect("it has not read its socket for an hour or more. Lower its prefetch");
         }
+        connection.checkVhost();
         connection.channels().forEach(ClientChannel::tick);
     }
 

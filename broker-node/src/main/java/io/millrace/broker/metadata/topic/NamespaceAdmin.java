@@ -30,7 +30,7 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
      */
     public Caller enter(Caller caller, Namespace namespace) {
         Caller inside = caller.in(namespace);
-        if (inside.mayEnter() && partitions.image().namespaces().contains(namespace)) {
+        if (inside.mayEnter() && exists(namespace)) {
             return inside;
         }
 
@@ -41,6 +41,11 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
         }
         inside.reportRefusal(Operation.DESCRIBE, Resource.namespace(namespace));
         throw namespace.unknown().asException();
+    }
+
+    /** Returns whether a namespace exists, as far as this broker knows. */
+    public boolean exists(Namespace namespace) {
+        return partitions.image().namespaces().contains(namespace);
     }
 
     public void create(Caller caller, Namespace namespace) {
