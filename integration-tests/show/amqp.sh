@@ -168,8 +168,8 @@ if [ -n "$HARNESS" ] && wanted 9; then
 fi
 
 if wanted 10; then
-  title "10. Workers over gRPC: all partitions through one broker while the others fail, and dead letters at once"
-  tests "forwarded workers" '^forwarded:|Tests run:.*(IT|Test)$' integration-tests ForwardedWorkTest ForwardedQueueIT
+  title "10. Workers over gRPC: bound to their streams, leases ahead, all partitions through one broker while the others fail, dead letters at once"
+  tests "forwarded workers" '^forwarded:|Tests run:.*(IT|Test)$' integration-tests WorkerOptionsTest,LeasesAheadTest,BoundWorkerMoveTest,ForwardedWorkTest ForwardedQueueIT
 fi
 
 if wanted 11; then

@@ -16,6 +16,7 @@ import io.millrace.broker.queue.admin.QueueHistory;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -122,7 +123,12 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
                 return others == null || leader == RemoteQueues.HERE
                         ? core.queues()
                                 .dispatch()
-                                .join(caller(queue.topic().namespace()), queue.name(), worker, isPolling, line)
+                                .join(
+                                        caller(queue.topic().namespace()),
+                                        queue.name(),
+                                        worker,
+                                        WorkerOptions.polling(isPolling),
+                                        line)
                         : others.join(leader, queue.qualifiedName(), worker, isPolling, line);
             }
         };

@@ -6,7 +6,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Context;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.millrace.broker.access.Access;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
@@ -161,22 +160,7 @@ public final class RemoteQueues implements AutoCloseable {
                 broker,
                 QueueServiceGrpc.getWorkMethod(),
                 within(queue.namespace(), () -> Origin.with(Origin.current(), CallOptions.DEFAULT)));
-        return WorkRelay.begin(broker, isPolling ? polling(call) : call, outcomes, queue.name(), id, line);
-    }
-
-    /** Returns a call whose Hello says that the worker polls. */
-    private static ClientCall<WorkRequest, WorkResponse> polling(ClientCall<WorkRequest, WorkResponse> call) {
-        return new SimpleForwardingClientCall<>(call) {
-            @Override
-            public void sendMessage(WorkRequest request) {
-                super.sendMessage(
-                        request.hasHello()
-                                ? request.toBuilder()
-                                        .setHello(request.getHello().toBuilder().setPolling(true))
-                                        .build()
-                                : request);
-            }
-        };
+        return WorkRelay.begin(broker, call, outcomes, queue.name(), id, isPolling, line);
     }
 
     /** Returns the state of a queue. Blocks for up to the deadline. */

@@ -52,7 +52,8 @@ final class WorkRelay implements QueueDispatch.Session {
     @GuardedBy("lock")
     private long lastId;
 
-    private record Waiter(int settlements, Consumer<List<Settled>> answer) {
+    /** @param received null: no receipt is wanted */
+    private record Waiter(int settlements, @Nullable Runnable received, Consumer<List<Settled>> answer) {
         void fail(Fault why) {
             answer.accept(Collections.nCopies(settlements, Settled.failed(why)));
         }
@@ -71,12 +72,16 @@ final class WorkRelay implements QueueDispatch.Session {
             Outcomes outcomes,
             String queue,
             UUID id,
+            boolean isPolling,
             WorkerLine line) {
         WorkRelay relay = new WorkRelay(broker, outcomes, line);
         StreamObserver<WorkRequest> requests = ClientCalls.asyncBidiStreamingCall(call, relay.new Answers());
         relay.open(requests);
         relay.send(WorkRequest.newBuilder()
-                .setHello(WorkRequest.Hello.newBuilder().setQueue(queue).setSessionId(IdBytes.of(id))));
+                .setHello(WorkRequest.Hello.newBuilder()
+                        .setQueue(queue)
+                        .setSessionId(IdBytes.of(id))
+                        .setPolling(isPolling)));
         return relay;
     }
 
@@ -123,8 +128,21 @@ final class WorkRelay implements QueueDispatch.Session {
     }
 
     @Override
+    public boolean isRemote() {
+        return true;
+    }
+
+    @Override
     public void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {
-        Waiter waiter = new Waiter(wanted.size(), answer);
+        settle(wanted, new Waiter(wanted.size(), null, answer));
+    }
+
+    @Override
+    public void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
+        settle(wanted, new Waiter(wanted.size(), received, answer));
+    }
+
+    private void settle(List<Settling> wanted, Waiter waiter) {
         long id;
         lock.lock();
         try {
@@ -133,10 +151,24 @@ final class WorkRelay implements QueueDispatch.Session {
         } finally {
             lock.unlock();
         }
-        WorkRequest.Settle.Builder settle = WorkRequest.Settle.newBuilder().setId(id);
+        WorkRequest.Settle.Builder settle =
+                WorkRequest.Settle.newBuilder().setId(id).setWantsReceipt(waiter.received() != null);
         wanted.forEach(one -> settle.addSettlements(settlement(one)));
         if (!send(WorkRequest.newBuilder().setSettle(settle)) && taken(id) != null) {
             waiter.fail(outcomes.broken(broker, Status.UNAVAILABLE.asException()));
+        }
+    }
+
+    private void received(long id) {
+        Waiter waiter;
+        lock.lock();
+        try {
+            waiter = unanswered.get(id);
+        } finally {
+            lock.unlock();
+        }
+        if (waiter != null && waiter.received() != null) {
+            waiter.received().run();
         }
     }
 
@@ -192,7 +224,8 @@ final class WorkRelay implements QueueDispatch.Session {
                     }
                 }
                 case DRAINED -> line.drained();
-                case PONG, MESSAGE_NOT_SET -> {}
+                case RECEIPT -> received(response.getReceipt().getId());
+                case PONG, RENEWED, MESSAGE_NOT_SET -> {}
             }
         }
 

@@ -44,7 +44,7 @@ final class Lease {
         if (known == null || known.isConnected()) {
             return endNanos;
         }
-        long graceEnd = known.lostNanos() + LiveQueue.GRACE_NANOS;
+        long graceEnd = known.lostNanos() + LiveQueue.graceNanos(known);
         return graceEnd - endNanos < 0 ? graceEnd : endNanos;
     }
 

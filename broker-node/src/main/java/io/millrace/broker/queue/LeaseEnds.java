@@ -1,10 +1,13 @@
 package io.millrace.broker.queue;
 
+import com.google.common.collect.Lists;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
+import io.millrace.broker.queue.worker.WorkerLine;
 import io.millrace.error.Fault;
+import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRecord.State;
@@ -15,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +34,7 @@ record LeaseEnds(
         KnownRecords known,
         SettlementWrites writes,
         Runnable onRefused) {
-    /** Maximum number of expired leases in one log entry. */
+    /** Maximum number of leases that one command ends or renews. */
     private static final int MOST_AT_ONCE = 500;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -38,17 +42,17 @@ record LeaseEnds(
     /**
      * Settles messages for a worker.
      *
-     * @param isKnown whether a settlement can be accepted for which no lease is known
+     * @param isAccepted whether a settlement can be written now
      * @param answer called with the results, in the order of {@code wanted}
      */
-    void settle(Worker worker, List<Settling> wanted, Predicate<Settling> isKnown, Consumer<List<Settled>> answer) {
+    void settle(Worker worker, List<Settling> wanted, Predicate<Settling> isAccepted, Consumer<List<Settled>> answer) {
         List<Settled> results = new ArrayList<>();
         List<Settlement> settlements = new ArrayList<>();
         List<Integer> places = new ArrayList<>();
         Settled notReady = Settled.failed(log.notReady());
         for (Settling one : wanted) {
             Lease lease = known.leases().get(one.offset());
-            if ((lease != null && !one.isRun()) || isKnown.test(one)) {
+            if (isAccepted.test(one)) {
                 places.add(results.size());
                 settlements.add(Settlements.wanted(one, lease, queue.settings()));
             }
@@ -72,6 +76,25 @@ record LeaseEnds(
                     places.forEach(at -> results.set(at, Settled.failed(fault)));
                     answer.accept(results);
                 });
+    }
+
+    /** Extends all leases of a bound worker, and reports the extended ones to it. */
+    void renew(Worker worker, int partition, long asOfPing) {
+        List<Settling> all = known.leases().of(worker).stream()
+                .map(lease -> Settling.of(Kind.EXTEND, partition, lease.job().offset(), lease.attempt(), 0))
+                .toList();
+        WorkerLine line = worker.line();
+        for (List<Settling> some : Lists.partition(all, MOST_AT_ONCE)) {
+            settle(worker, some, any -> true, results -> {
+                List<Settling> extended = IntStream.range(0, some.size())
+                        .filter(i -> results.get(i).fault() == null)
+                        .mapToObj(some::get)
+                        .toList();
+                if (!extended.isEmpty()) {
+                    line.renewed(asOfPing, extended);
+                }
+            });
+        }
     }
 
     /** Ends the leases that have expired. */

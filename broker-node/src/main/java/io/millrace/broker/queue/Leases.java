@@ -1,5 +1,6 @@
 package io.millrace.broker.queue;
 
+import io.millrace.broker.queue.worker.Worker;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +35,13 @@ final class Leases {
                 some.add(lease);
             }
         }
+    }
+
+    /** Returns the leases of a worker, without those for which a settlement is being written. */
+    List<Lease> of(Worker worker) {
+        return byOffset.values().stream()
+                .filter(lease -> lease.holder() == worker && !lease.isUnderWay())
+                .toList();
     }
 
     /** Removes and returns a lease; null: there was none. */

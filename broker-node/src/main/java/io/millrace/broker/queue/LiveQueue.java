@@ -5,17 +5,20 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.ReadAheadBudget;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -125,19 +128,29 @@ final class LiveQueue {
 
     // ---- workers
 
-    Worker join(UUID session, WorkerLine line) {
+    /** Returns how long a worker keeps its leases after its stream has ended. */
+    static long graceNanos(Worker worker) {
+        return worker.isBound() ? 0 : GRACE_NANOS;
+    }
+
+    Worker join(UUID session, WorkerOptions options, WorkerLine line) {
         Worker worker = workers.get(session);
+        WorkerLine before = worker != null && worker.isConnected() ? worker.line() : null;
+        if (worker != null && (worker.isBound() || options.isBound())) {
+            // Pings must not extend a lease whose delivery was lost with another stream.
+            left(worker, worker.line());
+            worker = null;
+        }
         if (worker == null) {
             worker = new Worker(session, line);
             workers.put(session, worker);
             inTurn.add(worker);
         } else {
-            WorkerLine before = worker.line();
-            boolean wasConnected = worker.isConnected();
             worker.connected(line);
-            if (wasConnected) {
-                before.end(Fault.of(ErrorCode.CANCELLED, resource(), "The worker has come on another stream."));
-            }
+        }
+        worker.begin(options, thread.nanos());
+        if (before != null) {
+            before.end(Fault.of(ErrorCode.CANCELLED, resource(), "The worker has come on another stream."));
         }
         follow();
         look();
@@ -149,7 +162,7 @@ final class LiveQueue {
         if (worker.line() == line && worker.isConnected()) {
             long lostNanos = thread.nanos();
             worker.lost(lostNanos);
-            List.copyOf(feeds.values()).forEach(PartitionFeed::workerLost);
+            List.copyOf(feeds.values()).forEach(feed -> feed.workerLost(worker));
             var unused = thread.after(GRACE_NANOS, () -> {
                 // The worker may have reconnected and be lost again: then its grace period began at that time.
                 if (!worker.isConnected() && worker.lostNanos() == lostNanos) {
@@ -159,6 +172,25 @@ final class LiveQueue {
                 }
             });
         }
+    }
+
+    /** Notes a ping. Three times in a lease, it extends the leases of a bound worker. */
+    void pinged(Worker worker, long number) {
+        worker.pinged(number);
+        if (worker.beginsRenewal(thread.nanos(), leaseNanos() / 3)) {
+            List.copyOf(feeds.values()).forEach(feed -> feed.renew(worker, number));
+        }
+    }
+
+    /** Returns messages that a worker has not received. Their leases expire if that fails. */
+    void release(Worker worker, List<Delivery> deliveries) {
+        settle(
+                worker,
+                deliveries.stream()
+                        .map(one -> Settling.of(
+                                Kind.LOSE, one.partition(), one.record().offset(), one.attempt(), 0))
+                        .toList(),
+                results -> {});
     }
 
     boolean hasWorkers() {
@@ -215,6 +247,12 @@ final class LiveQueue {
         for (int i = 0; i < all.size(); i++) {
             all.get(Math.floorMod(firstFeed + i, all.size())).turn();
         }
+    }
+
+    /** Whether {@link #settle} writes a settlement to the log, instead of refusing it. */
+    boolean accepts(Settling wanted) {
+        PartitionFeed feed = feeds.get(wanted.partition());
+        return feed != null && feed.accepts(wanted);
     }
 
     void settle(Worker worker, List<Settling> wanted, Consumer<List<Settled>> answer) {

@@ -345,12 +345,21 @@ public final class PartitionFeed {
      * @param answer called with the results, in the order of {@code wanted}
      */
     void settle(Worker worker, List<Settling> wanted, Consumer<List<Settled>> answer) {
-        ends.settle(worker, wanted, one -> isLive && scan.knows(one), answer);
+        ends.settle(worker, wanted, this::accepts, answer);
+    }
+
+    /** Whether the feed has read enough of the log to write a settlement. */
+    boolean accepts(Settling wanted) {
+        return (!wanted.isRun() && leases.get(wanted.offset()) != null) || (isLive && scan.knows(wanted));
+    }
+
+    void renew(Worker worker, long asOfPing) {
+        ends.renew(worker, place.id().number(), asOfPing);
     }
 
     /** Schedules a check of the leases, since those of a worker whose stream broke may end sooner. */
-    void workerLost() {
-        leases.lookAt(thread.nanos() + LiveQueue.GRACE_NANOS);
+    void workerLost(Worker worker) {
+        leases.lookAt(thread.nanos() + LiveQueue.graceNanos(worker));
         turn();
     }
 

@@ -18,8 +18,8 @@ import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.ReadAheadBudget;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.Worker;
 import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -33,7 +33,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -99,6 +98,21 @@ public final class QueueDispatch {
         /** @param answer called with the results, in order, on the queues' thread */
         void settle(List<Settling> wanted, Consumer<List<Settled>> answer);
 
+        /**
+         * Settles messages in the same way.
+         *
+         * @param received called before the answer if the leader writes all the settlements, and does not need this
+         *     session for that any more; a leader of an earlier release does not report it
+         */
+        default void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
+            settle(wanted, answer);
+        }
+
+        /** Whether the leader is another process. */
+        default boolean isRemote() {
+            return false;
+        }
+
         /** Ends the session, since the stream has ended. */
         void left();
     }
@@ -109,22 +123,13 @@ public final class QueueDispatch {
      * @param id the same on each stream of the worker
      * @throws io.millrace.error.FaultException INVALID_QUEUE_NAME, UNKNOWN_QUEUE, QUEUE_NOT_READY
      */
-    public Session join(Caller caller, String queue, UUID id, WorkerLine line) {
-        return join(caller, queue, id, false, line);
-    }
-
-    /**
-     * Adds a worker in the same way.
-     *
-     * @param isPolling the worker only asks for single messages, and does not count as a consumer
-     */
-    public Session join(Caller caller, String queue, UUID id, boolean isPolling, WorkerLine line) {
+    public Session join(Caller caller, String queue, UUID id, WorkerOptions options, WorkerLine line) {
         caller.require(Operation.READ, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
         QueueEntry entry = entry(topic, queue);
-        WorkerSession session = new WorkerSession(line);
+        WorkerSession session = new WorkerSession(thread, options, line, this::forget);
         thread.run(() -> {
-            session.begin(live.computeIfAbsent(entry.id(), any -> begin(topic, entry)), id, isPolling);
+            session.begin(live.computeIfAbsent(entry.id(), any -> begin(topic, entry)), id);
             Topic now = partitions.image().topic(topic.id());
             if (!topic.equals(now)) {
                 changed(entry.id(), now); // after the caller had found it
@@ -144,7 +149,11 @@ public final class QueueDispatch {
                 readAhead,
                 stalls::increment,
                 () -> listener.died(topic.namespace().qualify(entry.name())),
-                idle -> live.remove(idle.id(), idle));
+                this::forget);
+    }
+
+    private void forget(LiveQueue idle) {
+        live.remove(idle.id(), idle);
     }
 
     /**
@@ -302,72 +311,5 @@ public final class QueueDispatch {
     private static boolean isLimited(QueueEntry entry) {
         return entry.state() == QueueEntry.State.LIVE
                 && entry.settings().limits().areSet();
-    }
-
-    private final class WorkerSession implements Session {
-        private final WorkerLine line;
-
-        // Used on the queues' thread; null before the first task has run.
-        private @Nullable LiveQueue queue;
-        private @Nullable Worker worker;
-
-        WorkerSession(WorkerLine line) {
-            this.line = line;
-        }
-
-        void begin(LiveQueue joined, UUID id, boolean isPolling) {
-            queue = joined;
-            worker = joined.join(id, line);
-            worker.polling(isPolling);
-        }
-
-        private interface Task {
-            void run(LiveQueue queue, Worker worker);
-        }
-
-        private void run(Task task) {
-            thread.run(() -> {
-                LiveQueue joined = queue;
-                Worker known = worker;
-                if (joined != null && known != null && known.line() == line) {
-                    task.run(joined, known);
-                }
-            });
-        }
-
-        @Override
-        public void credit(int messages, long bytes) {
-            run((joined, known) -> {
-                known.credit(messages, bytes);
-                joined.turn();
-            });
-        }
-
-        @Override
-        public void pinged(long number) {
-            run((joined, known) -> known.pinged(number));
-        }
-
-        @Override
-        public void drain() {
-            run((joined, known) -> known.drain());
-        }
-
-        @Override
-        public void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {
-            run((joined, known) -> joined.settle(known, wanted, answer));
-        }
-
-        @Override
-        public void left() {
-            run((joined, known) -> {
-                joined.left(known, line);
-                var unused = thread.after(LiveQueue.GRACE_NANOS + TimeUnit.SECONDS.toNanos(1), () -> {
-                    if (joined.isIdle()) {
-                        live.remove(joined.id(), joined);
-                    }
-                });
-            });
-        }
     }
 }

@@ -37,12 +37,12 @@ final class Settlements {
 
     /**
      * Settles a lease that has expired. If an earlier leader granted it, this is not a failure: the record may have
-     * reached no worker.
+     * reached no worker. The end of a bound worker's stream is no failure either.
      */
     static Settlement overdue(Lease lease, QueueEntry.Settings settings) {
         Job job = lease.job();
         Worker holder = lease.holder();
-        if (holder == null) {
+        if (holder == null || (holder.isBound() && !holder.isConnected())) {
             return of(Kind.LOSE, job.offset(), lease.attempt(), 0, "", job.facts());
         }
         return of(

@@ -22,6 +22,7 @@ import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
@@ -219,7 +220,8 @@ final class QueueRig implements AutoCloseable {
     /** A worker that takes and settles as it is told. */
     final class Hands implements WorkerLine {
         private final BlockingQueue<Delivery> got = new LinkedBlockingQueue<>();
-        private final QueueDispatch.Session session = dispatch.join(Caller.BROKER, "q", UUID.randomUUID(), this);
+        private final QueueDispatch.Session session =
+                dispatch.join(Caller.BROKER, "q", UUID.randomUUID(), WorkerOptions.DEFAULT, this);
 
         Hands credit(int messages) {
             session.credit(messages, 1 << 20);

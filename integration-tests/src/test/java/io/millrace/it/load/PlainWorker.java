@@ -31,11 +31,18 @@ public final class PlainWorker implements AutoCloseable {
     private final String name;
     private final String queue;
     private final JobLedger ledger;
+    private final boolean leasesAhead;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     private final List<Link> links = new ArrayList<>();
     private boolean isClosed;
 
     public PlainWorker(String name, String queue, List<String> brokers, JobLedger ledger) {
+        this(name, queue, brokers, ledger, false);
+    }
+
+    /** @param leasesAhead see {@code Hello.lease_ahead} */
+    public PlainWorker(String name, String queue, List<String> brokers, JobLedger ledger, boolean leasesAhead) {
+        this.leasesAhead = leasesAhead;
         this.name = name;
         this.queue = queue;
         this.ledger = ledger;
@@ -96,6 +103,7 @@ public final class PlainWorker implements AutoCloseable {
             requests.onNext(WorkRequest.newBuilder()
                     .setHello(WorkRequest.Hello.newBuilder()
                             .setQueue(queue)
+                            .setLeaseAhead(leasesAhead)
                             .setSessionId(ByteString.copyFrom(new byte[16])
                                     .substring(8)
                                     .concat(id())))

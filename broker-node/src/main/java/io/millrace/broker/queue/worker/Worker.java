@@ -20,7 +20,8 @@ public final class Worker {
     private int onTheWay;
     private boolean isDraining;
     private int period;
-    private boolean isPolling;
+    private WorkerOptions options = WorkerOptions.DEFAULT;
+    private long renewedNanos;
 
     /** Whether the worker has taken back its credit, and has granted none since. */
     private boolean isStopped;
@@ -71,14 +72,29 @@ public final class Worker {
         return isConnected;
     }
 
-    /** Sets whether the worker only asks for single messages. */
-    public void polling(boolean polling) {
-        isPolling = polling;
+    /** Sets the options of the worker's current stream. */
+    public void begin(WorkerOptions streamOptions, long nowNanos) {
+        options = streamOptions;
+        renewedNanos = nowNanos;
+    }
+
+    /** Whether the worker's leases are bound to its stream. */
+    public boolean isBound() {
+        return options.isBound();
+    }
+
+    /** Returns whether a ping at this time extends the worker's leases, and if so starts the next interval. */
+    public boolean beginsRenewal(long nowNanos, long intervalNanos) {
+        if (!isBound() || nowNanos - renewedNanos < intervalNanos) {
+            return false;
+        }
+        renewedNanos = nowNanos;
+        return true;
     }
 
     /** Whether the worker waits for messages. One that polls, or only settles its last messages, does not. */
     public boolean isConsumer() {
-        return isConnected && !isPolling && !isStopped;
+        return isConnected && !options.isPolling() && !isStopped;
     }
 
     public long lostNanos() {
@@ -89,6 +105,11 @@ public final class Worker {
         isStopped = false;
         messages = Math.min(MOST_MESSAGES, messages + moreMessages);
         bytes = Math.min(MOST_BYTES, bytes + moreBytes);
+    }
+
+    /** Returns the credit in bytes of delivered messages that the worker has not received. */
+    public void refund(List<Delivery> deliveries) {
+        deliveries.forEach(one -> bytes = Math.min(MOST_BYTES, bytes + Delivery.sizeOf(one.record())));
     }
 
     /** Voids all credit. The worker is notified when no message is on its way to it. */

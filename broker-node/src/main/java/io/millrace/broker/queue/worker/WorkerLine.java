@@ -8,6 +8,13 @@ public interface WorkerLine {
     /** @param asOfPing the last ping that was read before the leases began */
     void deliver(long asOfPing, List<Delivery> deliveries);
 
+    /**
+     * Reports the leases of a bound worker that a ping has extended.
+     *
+     * @param extended of one partition; not empty
+     */
+    default void renewed(long asOfPing, List<Settling> extended) {}
+
     /** No further delivery comes until there is new credit. */
     void drained();
 

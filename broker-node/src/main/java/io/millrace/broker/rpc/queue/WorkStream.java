@@ -10,8 +10,10 @@ import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Errors;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +50,7 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
 
     private volatile @Nullable String queue;
     private volatile UUID id = new UUID(0, 0);
+    private volatile boolean isBound;
 
     @GuardedBy("lock")
     private int unanswered;
@@ -98,9 +102,15 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
                 : IdBytes.id(hello.getSessionId());
         Named known = queues.admin().get(caller, hello.getQueue());
         queue = known.queue().name();
+        isBound = hello.getBound();
         send(welcome(known));
-        QueueDispatch.Session joined =
-                queues.dispatch().join(caller, known.queue().name(), id, hello.getPolling(), this);
+        QueueDispatch.Session joined = queues.dispatch()
+                .join(
+                        caller,
+                        known.queue().name(),
+                        id,
+                        new WorkerOptions(hello.getPolling(), isBound, hello.getLeaseAhead()),
+                        this);
         session = joined;
         if (isEnded()) {
             joined.left();
@@ -114,6 +124,7 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
                         .setSessionId(IdBytes.of(id))
                         .setLeaseMillis(known.queue().settings().leaseMillis())
                         .setGraceMillis(QueueDispatch.GRACE.toMillis())
+                        .setBound(isBound)
                         .addAllOthers(others.values())
                         .addAllOtherIds(others.keySet()))
                 .build();
@@ -157,13 +168,21 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
         List<Settling> wanted =
                 settle.getSettlementsList().stream().map(QueueWire::settling).toList();
         count(1);
-        worker.settle(wanted, results -> {
+        Consumer<List<Settled>> answer = results -> {
             WorkResponse.Settled.Builder settled =
                     WorkResponse.Settled.newBuilder().setId(settle.getId());
             results.forEach(result -> settled.addResults(QueueWire.result(result, errors)));
             send(WorkResponse.newBuilder().setSettled(settled).build());
             count(-1);
-        });
+        };
+        if (settle.getWantsReceipt()) {
+            WorkResponse receipt = WorkResponse.newBuilder()
+                    .setReceipt(WorkResponse.Receipt.newBuilder().setId(settle.getId()))
+                    .build();
+            worker.settle(wanted, () -> send(receipt), answer);
+        } else {
+            worker.settle(wanted, answer);
+        }
     }
 
     /** Changes the number of unanswered settlements. Requests the next message if the number falls below its limit. */
@@ -214,6 +233,16 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
 
     /** Approximate maximum size of a message, so that clients need no larger limit than for one record. */
     private static final long MESSAGE_BYTES = 512 << 10;
+
+    @Override
+    public void renewed(long asOfPing, List<Settling> extended) {
+        WorkResponse.Renewed.Builder renewed = WorkResponse.Renewed.newBuilder()
+                .setAsOfPing(asOfPing)
+                .setPartition(extended.get(0).partition());
+        extended.forEach(one -> renewed.addLeases(
+                WorkResponse.RenewedLease.newBuilder().setOffset(one.offset()).setAttempt(one.attempt())));
+        send(WorkResponse.newBuilder().setRenewed(renewed).build());
+    }
 
     @Override
     public void drained() {
