@@ -195,6 +195,11 @@ data-directory: /var/lib/millrace
 # applies. 0s: none.
 #amqp.heartbeat: 60s
 
+# Number of acks of an AMQP consumer that may be in progress without delaying its next message. A crash of its
+# broker repeats at most its prefetch plus this number of messages. A larger window speeds up consumers with a
+# small prefetch.
+#amqp.ack-window: 1
+
 # Time from its publish for which a finished message stays in a new AMQP queue, for a rewind. Unfinished
 # messages always stay.
 #amqp.keep-done-time: 1d

@@ -88,6 +88,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 core.namespaces(),
                 around.nanos(),
                 config.amqp().heartbeat(),
+                config.amqp().ackWindow(),
                 limits.maxBatchBytes() - PROPERTIES_BYTES);
         AmqpServer server = new AmqpServer(
                 loops,

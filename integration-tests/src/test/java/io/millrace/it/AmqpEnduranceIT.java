@@ -4,23 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.millrace.it.PikaPrograms.Address;
 import io.millrace.it.cluster.ForkedCluster;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -32,26 +25,27 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledIfSystemProperty(named = "millrace.amqp.minutes", matches = "[1-9][0-9]*")
 final class AmqpEnduranceIT {
-    private static final Path PROGRAM = Path.of("clients/amqp/confirmed.py").toAbsolutePath();
     private static final Duration DURATION = Duration.ofMinutes(Integer.getInteger("millrace.amqp.minutes", 1));
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int TASKS_A_MINUTE = 10_000;
     /** Each sender waits for the confirm of each task. */
     private static final int SENDERS = 9;
 
-    private static final List<String> WORKERS = List.of("worker-1", "worker-2", "worker-3");
-
-    @TempDir
-    private Path directory;
-
-    private final Map<String, Process> programs = new HashMap<>();
+    private final Path directory;
+    private final PikaPrograms programs;
+    private final List<Process> workers = new ArrayList<>();
     private final ScheduledExecutorService watch = Executors.newSingleThreadScheduledExecutor();
     private final AtomicLong longestPauseNanos = new AtomicLong();
+
+    AmqpEnduranceIT(@TempDir Path directory) {
+        this.directory = directory;
+        this.programs = new PikaPrograms(directory);
+    }
 
     @AfterEach
     void stop() {
         watch.shutdownNow();
-        programs.values().forEach(Process::destroyForcibly);
+        programs.close();
     }
 
     @Test
@@ -59,23 +53,11 @@ final class AmqpEnduranceIT {
         try (ForkedCluster cluster = ForkedCluster.start(directory, 3)) {
             assumeTrue(cluster.network().hasFaults(), "needs network namespaces");
             cluster.awaitHealthy();
-            Path stop = directory.resolve("stop");
             for (int broker : cluster.ids()) {
-                run(cluster, broker, WORKERS.get(broker - 1), "work");
+                workers.add(programs.work(Address.of(cluster, broker)));
             }
-            List<String> senders = IntStream.range(0, SENDERS)
-                    .mapToObj(number -> "sender-" + number + "-")
-                    .toList();
             for (int i = 0; i < SENDERS; i++) {
-                run(
-                        cluster,
-                        i % 3 + 1,
-                        senders.get(i),
-                        "send",
-                        Integer.toString(Integer.MAX_VALUE),
-                        stop.toString(),
-                        senders.get(i),
-                        Integer.toString(TASKS_A_MINUTE / SENDERS));
+                programs.sendAtRate(Address.of(cluster, i % 3 + 1), TASKS_A_MINUTE / SENDERS);
             }
             awaitEachWorker();
             watchPauses();
@@ -88,61 +70,34 @@ final class AmqpEnduranceIT {
                 awaitEachWorker();
             }
             watch.shutdownNow();
-            Files.createFile(stop);
-            check(senders, kills);
+            programs.stopSenders();
+            check(programs.awaitAll(cluster.bootstrap()), kills);
         }
     }
 
-    private void check(List<String> senders, int kills) throws Exception {
-        Set<String> confirmed = new HashSet<>();
-        int repeated = 0;
-        for (String sender : senders) {
-            assertThat(program(sender).waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
-                    .isTrue();
-            List<String> lines = Files.readAllLines(directory.resolve(sender));
-            int count = Integer.parseInt(lines.get(lines.size() - 1).replace("confirmed ", ""));
-            IntStream.range(0, count).forEach(number -> confirmed.add(sender + number));
-            repeated += lines.size() - 1; // a sender repeats a task whose confirm was lost
-        }
-        await().atMost(PATIENCE)
-                .pollInterval(Duration.ofSeconds(1))
-                .until(() -> Set.copyOf(done()).containsAll(confirmed));
-        List<String> done = done();
-        int twice = done.size() - Set.copyOf(done).size();
+    private void check(PikaPrograms.Outcome outcome, int kills) {
         System.out.printf(
-                "amqp: %,d tasks confirmed and done in %d minutes with %d kills of a broker, %d of them twice; senders repeated %d; the longest pause was %.1f s%n",
-                confirmed.size(), DURATION.toMinutes(), kills, twice, repeated, longestPauseNanos.get() / 1e9);
-        // A killed broker's worker had one task, and its last ack may have been on its way.
-        assertThat(twice).isLessThanOrEqualTo(2 * kills + repeated);
+                "amqp: %,d tasks confirmed and done in %d minutes with %d kills of a broker; %d delivered again, of at most %d in hand; senders repeated %d; the longest pause was %.1f s%n",
+                outcome.confirmed(),
+                DURATION.toMinutes(),
+                kills,
+                outcome.deliveredAgain(),
+                AmqpIT.IN_HAND * kills,
+                outcome.sentAgain(),
+                longestPauseNanos.get() / 1e9);
+        assertThat(outcome.deliveredAgain()).isLessThanOrEqualTo(AmqpIT.IN_HAND * kills);
     }
 
-    private void run(ForkedCluster cluster, int broker, String name, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(cluster.network().wrapper(broker));
-        command.addAll(List.of("/usr/bin/python3", PROGRAM.toString(), "5672"));
-        command.addAll(List.of(arguments));
-        programs.put(
-                name,
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(directory.resolve(name).toFile())
-                        .start());
-    }
-
-    private Process program(String name) {
-        return Objects.requireNonNull(programs.get(name));
-    }
-
-    private long printedBytes(String program) {
-        return directory.resolve(program).toFile().length();
+    private long printedBytes(Process program) {
+        return programs.output(program).toFile().length();
     }
 
     /** Waits until each worker has done some hundred further tasks. */
     private void awaitEachWorker() {
-        for (String worker : WORKERS) {
+        for (Process worker : workers) {
             long wanted = printedBytes(worker) + 3_000;
-            await(worker)
-                    .atMost(PATIENCE)
-                    .failFast(worker + " has ended", () -> !program(worker).isAlive())
+            await().atMost(PATIENCE)
+                    .failFast("a worker has ended", () -> !worker.isAlive())
                     .until(() -> printedBytes(worker) >= wanted);
         }
     }
@@ -153,20 +108,11 @@ final class AmqpEnduranceIT {
         Runnable look = () -> {
             long now = System.nanoTime();
             longestPauseNanos.accumulateAndGet(now - sinceNanos.get(), Math::max);
-            long bytes = WORKERS.stream().mapToLong(this::printedBytes).sum();
+            long bytes = workers.stream().mapToLong(this::printedBytes).sum();
             if (printed.getAndSet(bytes) != bytes) {
                 sinceNanos.set(now);
             }
         };
         var unused = watch.scheduleWithFixedDelay(look, 0, 100, TimeUnit.MILLISECONDS);
-    }
-
-    /** Returns the tasks that the workers have done, each as often as they did it. */
-    private List<String> done() throws IOException {
-        List<String> done = new ArrayList<>();
-        for (String worker : WORKERS) {
-            done.addAll(Files.readAllLines(directory.resolve(worker)));
-        }
-        return done;
     }
 }

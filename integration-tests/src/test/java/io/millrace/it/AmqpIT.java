@@ -5,18 +5,16 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.millrace.client.TopicDescription;
+import io.millrace.it.PikaPrograms.Address;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
-import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -25,31 +23,30 @@ import org.junit.jupiter.api.io.TempDir;
 /** Programs written for RabbitMQ, while a worker and the broker are killed. */
 @FullStage
 final class AmqpIT {
-    private static final Path PROGRAM = Path.of("clients/amqp/confirmed.py").toAbsolutePath();
-    private static final String INTERPRETER = "/usr/bin/python3";
     private static final int TASKS = Integer.getInteger("millrace.rounds", 1) * 400;
     private static final int WORKERS = 2;
-    private static final int USUAL_PORT = 5672;
 
-    @TempDir
-    private Path directory;
+    /** A worker with a prefetch of 1 has one task in hand, and the ack of the previous one may be on its way. */
+    static final int IN_HAND = 2;
 
-    private final List<Process> programs = new ArrayList<>();
-    private final List<Path> outputs = new ArrayList<>();
+    private final Path directory;
+    private final PikaPrograms programs;
 
-    /** The first programs are the workers. */
-    private int workers = WORKERS;
+    AmqpIT(@TempDir Path directory) {
+        this.directory = directory;
+        this.programs = new PikaPrograms(directory);
+    }
 
     @AfterEach
     void stop() {
-        programs.forEach(Process::destroyForcibly);
+        programs.close();
     }
 
     @BeforeAll
     static void requirePika() throws Exception {
         assumeTrue(
                 System.getenv("CI") != null
-                        || new ProcessBuilder(INTERPRETER, "-c", "import pika")
+                        || new ProcessBuilder(PikaPrograms.INTERPRETER, "-c", "import pika")
                                         .start()
                                         .waitFor()
                                 == 0,
@@ -58,21 +55,35 @@ final class AmqpIT {
 
     @Test
     void everyConfirmedTaskIsDone() throws Exception {
-        int port = freePort();
-        ForkedBroker broker = ForkedBroker.in(directory)
-                .with("--amqp-port", Integer.toString(port))
-                .start();
+        Address address = Address.local(FreePorts.take(1).get(0));
+        ForkedBroker broker = startBroker(address);
         try {
-            for (int i = 0; i < WORKERS; i++) {
-                run(List.of(), port, "work");
-            }
-            Process sender = run(List.of(), port, "send", Integer.toString(TASKS));
-            awaitDone(TASKS / 4);
-            programs.get(0).destroyForcibly().waitFor();
-            awaitDone(TASKS / 2);
+            Process killed = programs.work(address);
+            programs.work(address);
+            programs.send(address, TASKS);
+            programs.awaitDone(TASKS / 4);
+            killed.destroyForcibly().waitFor();
+            programs.awaitDone(TASKS / 2);
             broker.kill();
             broker = broker.restart();
-            awaitAll(sender, TASKS);
+            awaitAll(broker.bootstrap(), 1 + IN_HAND, "");
+        } finally {
+            broker.close();
+        }
+    }
+
+    /** The worker is faster than the log. */
+    @Test
+    void aBrokerIsKilledWhileItsWorkerHasABacklog() throws Exception {
+        Address address = Address.local(FreePorts.take(1).get(0));
+        ForkedBroker broker = startBroker(address);
+        try {
+            programs.awaitSuccess(programs.send(address, 4 * TASKS));
+            programs.work(address);
+            programs.awaitDone(TASKS / 2);
+            broker.kill();
+            broker = broker.restart();
+            awaitAll(broker.bootstrap(), IN_HAND, " with a kill during a backlog");
         } finally {
             broker.close();
         }
@@ -81,20 +92,12 @@ final class AmqpIT {
     /** The file has what RabbitMQ 3.10.8 answers to the same program. */
     @Test
     void answersAreThoseOfRabbitMq() throws Exception {
-        int port = freePort();
-        try (ForkedBroker broker = ForkedBroker.in(directory)
-                .with("--amqp-port", Integer.toString(port))
-                .start()) {
-            Path transcript = directory.resolve("transcript.txt");
-            Process program = new ProcessBuilder(
-                            INTERPRETER, PROGRAM.resolveSibling("transcript.py").toString(), Integer.toString(port))
-                    .redirectErrorStream(true)
-                    .redirectOutput(transcript.toFile())
-                    .start();
-            programs.add(program);
-            assertThat(program.waitFor(120, TimeUnit.SECONDS)).isTrue();
-            assertThat(transcript).hasSameTextualContentAs(PROGRAM.resolveSibling("transcript.txt"));
-            assertThat(broker).isNotNull();
+        Address address = Address.local(FreePorts.take(1).get(0));
+        ForkedBroker broker = startBroker(address);
+        try (broker) {
+            Process program = programs.run("transcript.py", address);
+            programs.awaitSuccess(program);
+            assertThat(programs.output(program)).hasSameTextualContentAs(PikaPrograms.FOLDER.resolve("transcript.txt"));
         }
     }
 
@@ -102,19 +105,31 @@ final class AmqpIT {
     @Test
     void anotherBrokerLeadsTheQueueAndIsKilled() throws Exception {
         try (ForkedCluster cluster = startCluster()) {
-            run(cluster.network().wrapper(1), USUAL_PORT, "send", "1").waitFor();
+            programs.awaitSuccess(programs.send(Address.of(cluster, 1), 1));
             int leader = leader(cluster, "confirmed");
-            programs.clear();
-            outputs.clear();
             for (int i = 1; i <= WORKERS; i++) {
-                run(cluster.network().wrapper((leader + i - 1) % 3 + 1), USUAL_PORT, "work");
+                programs.work(Address.of(cluster, (leader + i - 1) % 3 + 1));
             }
             int tasks = TASKS / 8;
-            Process sender =
-                    run(cluster.network().wrapper(leader % 3 + 1), USUAL_PORT, "send", Integer.toString(tasks));
-            awaitDone(tasks / 2);
+            programs.send(Address.of(cluster, leader % 3 + 1), tasks);
+            programs.awaitDone(tasks / 2);
             cluster.kill(leader);
-            awaitAll(sender, tasks);
+            awaitAll(cluster.bootstrap(), WORKERS + 1, "");
+        }
+    }
+
+    /** The leader has received acks that it has not stored yet, and stores them without the worker's broker. */
+    @Test
+    void aBrokerThatForwardsAWorkerWithABacklogIsKilled() throws Exception {
+        try (ForkedCluster cluster = startCluster()) {
+            cluster.awaitLeadersInPlace();
+            programs.awaitSuccess(programs.send(Address.of(cluster, 1), 3 * TASKS));
+            int leader = leader(cluster, "confirmed");
+            programs.work(Address.of(cluster, leader % 3 + 1));
+            programs.awaitDone(TASKS / 4);
+            cluster.kill(leader % 3 + 1);
+            programs.work(Address.of(cluster, leader));
+            awaitAll(cluster.bootstrap(), IN_HAND, " with a kill of a forwarding broker during a backlog");
         }
     }
 
@@ -122,36 +137,25 @@ final class AmqpIT {
     @Test
     void aWorkerAndEachBrokerAreKilledInTurn() throws Exception {
         try (ForkedCluster cluster = startCluster()) {
-            workers = cluster.size() + 1;
-            for (int i = 0; i < workers; i++) {
-                run(cluster.network().wrapper(i % cluster.size() + 1), USUAL_PORT, "work");
+            List<Process> workers = new ArrayList<>();
+            for (int i = 0; i <= cluster.size(); i++) {
+                workers.add(programs.work(Address.of(cluster, i % cluster.size() + 1)));
             }
-            Path stop = directory.resolve("stop");
-            Process sender = run(
-                    cluster.network().wrapper(1),
-                    USUAL_PORT,
-                    "send",
-                    Integer.toString(Integer.MAX_VALUE),
-                    stop.toString());
-            awaitEachWorker(0);
-            programs.get(0).destroyForcibly().waitFor();
+            programs.send(Address.of(cluster, 1), Integer.MAX_VALUE);
+            awaitEach(workers);
+            workers.remove(0).destroyForcibly().waitFor();
             for (int broker : cluster.ids()) {
-                awaitEachWorker(1);
+                awaitEach(workers);
                 cluster.kill(broker);
                 if (broker != 1) { // the sender has its broker
-                    awaitDone(done().size() + TASKS / 20);
+                    programs.awaitDone(programs.done().size() + TASKS / 20);
                 }
                 cluster.restart(broker);
                 cluster.awaitHealthy();
             }
-            awaitEachWorker(1);
-            Files.createFile(stop);
-            assertThat(sender.waitFor(120, TimeUnit.SECONDS)).isTrue();
-            List<String> sent = Files.readAllLines(outputs.get(workers));
-            int tasks = Integer.parseInt(sent.get(sent.size() - 1).replace("confirmed ", ""));
-            // The killed worker had a task. A killed broker's worker had one, and its last ack may have been on its
-            // way.
-            awaitAll(sender, tasks, 1 + 2 * cluster.size(), " with a worker and each of 3 brokers killed");
+            awaitEach(workers);
+            programs.stopSenders();
+            awaitAll(cluster.bootstrap(), 1 + IN_HAND * cluster.size(), " with a worker and each of 3 brokers killed");
         }
     }
 
@@ -159,25 +163,25 @@ final class AmqpIT {
     @Test
     void queuesOutliveTheirLeaderButNotTheirClients() throws Exception {
         try (ForkedCluster cluster = startCluster()) {
-            awaitSuccess(life(cluster, 1, "declare", "counted"));
+            programs.awaitSuccess(life(cluster, 1, "declare", "counted"));
             int killed = leader(cluster, "counted");
             int other = killed % 3 + 1;
             awaitLines(life(cluster, killed, "hold"), 1);
             List<Process> counters = List.of(life(cluster, other, "count"), life(cluster, other % 3 + 1, "count"));
             counters.forEach(counter -> awaitLines(counter, 20));
-            awaitSuccess(life(cluster, other, "locked", "claimed"));
+            programs.awaitSuccess(life(cluster, other, "locked", "claimed"));
 
             cluster.kill(killed);
 
-            awaitSuccess(life(cluster, other, "claim", "claimed"));
+            programs.awaitSuccess(life(cluster, other, "claim", "claimed"));
             for (Process counter : counters) {
-                awaitLines(counter, lines(counter).size() + 20);
+                awaitLines(counter, programs.lines(counter).size() + 20);
                 counter.destroyForcibly();
             }
-            awaitSuccess(life(cluster, other, "renew", "renewed"));
-            awaitSuccess(life(cluster, other, "gone", "exclusive"));
-            awaitSuccess(life(cluster, other, "gone", "auto-delete"));
-            awaitSuccess(life(cluster, other, "kept", "renewed"));
+            programs.awaitSuccess(life(cluster, other, "renew", "renewed"));
+            programs.awaitSuccess(life(cluster, other, "gone", "exclusive"));
+            programs.awaitSuccess(life(cluster, other, "gone", "auto-delete"));
+            programs.awaitSuccess(life(cluster, other, "kept", "renewed"));
         }
     }
 
@@ -185,14 +189,14 @@ final class AmqpIT {
     @Test
     void aClientKeepsItsConnectionWhileTheLeaderOfItsQueueIsFrozen() throws Exception {
         try (ForkedCluster cluster = startCluster()) {
-            awaitSuccess(life(cluster, 1, "declare", "echo"));
+            programs.awaitSuccess(life(cluster, 1, "declare", "echo"));
             int frozen = leader(cluster, "echo");
             Process client = life(cluster, frozen % 3 + 1, "echo", "echo");
             awaitLines(client, 10);
 
             cluster.pause(frozen);
 
-            int before = lines(client).size();
+            int before = programs.lines(client).size();
             for (int further = 50; further <= 200; further += 50) {
                 awaitLines(client, before + further);
             }
@@ -202,7 +206,6 @@ final class AmqpIT {
     private ForkedCluster startCluster() {
         ForkedCluster cluster = ForkedCluster.start(directory, 3);
         try {
-            // Each broker has a loopback interface of its own, and so the usual port.
             assumeTrue(cluster.network().hasFaults(), "needs network namespaces");
             cluster.awaitHealthy();
             return cluster;
@@ -221,92 +224,36 @@ final class AmqpIT {
         return cluster.leader(topic, 0);
     }
 
+    private ForkedBroker startBroker(Address address) {
+        return ForkedBroker.in(directory)
+                .with("--amqp-port", Integer.toString(address.port()))
+                .start();
+    }
+
     private Process life(ForkedCluster cluster, int broker, String... arguments) throws IOException {
-        return run(PROGRAM.resolveSibling("life.py"), cluster.network().wrapper(broker), USUAL_PORT, arguments);
-    }
-
-    private List<String> lines(Process program) throws IOException {
-        return Files.readAllLines(outputs.get(programs.indexOf(program)));
-    }
-
-    private void awaitSuccess(Process program) throws Exception {
-        assertThat(program.waitFor(60, TimeUnit.SECONDS))
-                .as("%s", lines(program))
-                .isTrue();
-        assertThat(program.exitValue()).as("%s", lines(program)).isZero();
+        return programs.run("life.py", Address.of(cluster, broker), arguments);
     }
 
     /** Waits for less time than the 30 s after which a broker gives up a call. */
     private void awaitLines(Process program, int count) {
         await().atMost(25, TimeUnit.SECONDS).untilAsserted(() -> {
-            assertThat(program.isAlive()).as("%s", lines(program)).isTrue();
-            assertThat(lines(program)).hasSizeGreaterThanOrEqualTo(count);
+            assertThat(program.isAlive()).as("%s", programs.lines(program)).isTrue();
+            assertThat(programs.lines(program)).hasSizeGreaterThanOrEqualTo(count);
         });
     }
 
-    /** Waits until each worker, from this one on, has done further tasks. */
-    private void awaitEachWorker(int first) throws IOException {
-        for (Process worker : programs.subList(first, workers)) {
-            awaitLines(worker, lines(worker).size() + TASKS / 40);
+    /** Waits until each worker has done further tasks. */
+    private void awaitEach(List<Process> workers) throws IOException {
+        for (Process worker : workers) {
+            awaitLines(worker, programs.lines(worker).size() + TASKS / 40);
         }
     }
 
-    private void awaitAll(Process sender, int tasks) throws Exception {
-        awaitAll(sender, tasks, WORKERS + 1, "");
-    }
-
-    /** @param inHand the most tasks that the workers had at the kills */
-    private void awaitAll(Process sender, int tasks, int inHand, String kills) throws Exception {
-        assertThat(sender.waitFor(120, TimeUnit.SECONDS)).isTrue();
-        assertThat(sender.exitValue()).as("the sender: %s", lines(sender)).isZero();
-        await().atMost(120, TimeUnit.SECONDS)
-                .untilAsserted(() -> assertThat(Set.copyOf(done()))
-                        .containsAll(IntStream.range(0, tasks)
-                                .mapToObj(Integer::toString)
-                                .toList()));
-        int repeated = Files.readString(outputs.get(workers)).split("repeated", -1).length - 1;
-        int twice = done().size() - tasks;
-        System.out.println("amqp: " + tasks + " tasks confirmed and done" + kills + ", " + twice + " of them twice");
-        // The sender repeats a task whose confirm was lost.
-        assertThat(twice).isLessThanOrEqualTo(inHand + repeated);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket free = new ServerSocket(0)) {
-            return free.getLocalPort();
-        }
-    }
-
-    /** @param wrapper the command that runs the program where its broker is */
-    private Process run(List<String> wrapper, int port, String... arguments) throws IOException {
-        return run(PROGRAM, wrapper, port, arguments);
-    }
-
-    private Process run(Path script, List<String> wrapper, int port, String... arguments) throws IOException {
-        Path output = directory.resolve("program-" + programs.size() + ".txt");
-        List<String> command = new ArrayList<>(wrapper);
-        command.addAll(List.of(INTERPRETER, script.toString(), Integer.toString(port)));
-        command.addAll(List.of(arguments));
-        Process program = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
-        programs.add(program);
-        outputs.add(output);
-        return program;
-    }
-
-    /** Returns the tasks that the workers have done, each as often as they did it. */
-    private List<String> done() throws IOException {
-        List<String> done = new ArrayList<>();
-        for (Path output : outputs.subList(0, workers)) {
-            done.addAll(Files.readAllLines(output));
-        }
-        return done;
-    }
-
-    private void awaitDone(int count) {
-        await().atMost(120, TimeUnit.SECONDS)
-                .untilAsserted(() -> assertThat(done()).hasSizeGreaterThanOrEqualTo(count));
+    /** @param inHand the maximum number of tasks that the workers had at the kills */
+    private void awaitAll(String bootstrap, int inHand, String kills) throws Exception {
+        PikaPrograms.Outcome outcome = programs.awaitAll(bootstrap);
+        System.out.println("amqp: " + outcome.confirmed() + " tasks confirmed and done" + kills + ", "
+                + outcome.deliveredAgain() + " delivered again");
+        assertThat(outcome.deliveredAgain()).isLessThanOrEqualTo(inHand);
     }
 }

@@ -216,6 +216,16 @@ final class LedSession {
         }
     }
 
+    /** @param received called on any thread, if another broker leads the queue and has the settlements */
+    void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
+        QueueDispatch.Session open = session;
+        if (open != null && open.isRemote()) {
+            open.settle(wanted, received, answer);
+        } else {
+            settle(wanted, answer);
+        }
+    }
+
     /** Whether the queue is gone, or the worker has left it. */
     boolean isOver() {
         return isOver;

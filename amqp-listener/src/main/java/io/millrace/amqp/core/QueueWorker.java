@@ -62,6 +62,9 @@ public final class QueueWorker {
         /** A number of settlements were answered. */
         void settled(int count);
 
+        /** A crash of this broker does not lose these acks or rejects: they are answered, or another broker has them. */
+        void acksSecured(QueueWorker worker, int count);
+
         /** An ack had no effect, since the lease of its message had ended. */
         void ackedLate();
     }
@@ -184,9 +187,12 @@ public final class QueueWorker {
         }
     }
 
-    public void ack(Collection<Held> messages) {
+    /** @param isUrgent the consumer waits until the acks are secured, so they do not wait for earlier requests */
+    public void ack(Collection<Held> messages, boolean isUrgent) {
         acked.addAll(messages);
-        if (unanswered == 0) {
+        if (isUrgent && acked.size() <= MOST_SETTLEMENTS) {
+            sendAcksForReceipt();
+        } else if (isUrgent || unanswered == 0) {
             sendAcks();
         }
     }
@@ -197,13 +203,43 @@ public final class QueueWorker {
         }
         List<Held> all = List.copyOf(acked);
         acked.clear();
-        settle(runs(all), count -> {});
+        settle(runs(all), count -> client.acksSecured(this, count));
+    }
+
+    /** Sends the acks in one request. They are secured by its receipt, or else by its answer. */
+    private void sendAcksForReceipt() {
+        List<Settling> wanted = runs(acked);
+        IntConsumer secured = new PendingAcks(acked.size());
+        acked.clear();
+        unanswered++;
+        session.settle(
+                wanted,
+                () -> loop.execute(() -> secured.accept(Integer.MAX_VALUE)),
+                results -> loop.execute(() -> answered(wanted, results, secured, 1)));
+    }
+
+    /** Reports each ack of a request as secured once. */
+    private final class PendingAcks implements IntConsumer {
+        private int left;
+
+        PendingAcks(int count) {
+            this.left = count;
+        }
+
+        @Override
+        public void accept(int count) {
+            int secured = Math.min(left, count);
+            left -= secured;
+            if (secured > 0) {
+                client.acksSecured(QueueWorker.this, secured);
+            }
+        }
     }
 
     /** Ends the delivery of messages that the client rejects, and that have a dead-letter exchange. */
     public void reject(Collection<Held> messages) {
         sendAcks(); // in the order of the client's methods
-        settle(each(messages, Kind.REJECT), count -> {});
+        settle(each(messages, Kind.REJECT), count -> client.acksSecured(this, count));
     }
 
     /**

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -147,7 +148,7 @@ final class HeldMessages {
             if (worker.queue().hasDeadLetters()) {
                 worker.reject(messages);
             } else {
-                worker.ack(messages); // the message is dropped
+                worker.ack(messages, awaitsAcks(worker)); // the message is dropped
             }
         });
     }
@@ -170,7 +171,7 @@ final class HeldMessages {
         ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
         if (subscription != null && ahead != null) {
             ahead.acked(count, nanos.getAsLong());
-            onRoom.accept(subscription); // without waiting until the log has the ack
+            onRoom.accept(subscription); // within the ack window, without waiting until the log has the ack
         }
     }
 
@@ -216,14 +217,24 @@ final class HeldMessages {
         each(messages, (worker, some) -> worker.giveBack(List.of(), some, count -> {}));
     }
 
-    /** Returns how many messages the consumers of the channel have, as far as these are counted. */
-    int sent() {
-        int sent = 0;
+    /** Gives the consumers the room that secured acks have freed. */
+    void acksSecured(QueueWorker worker, int count) {
+        Subscription subscription = subscriptions.get(worker);
+        ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
+        if (subscription != null && ahead != null) {
+            ahead.secured(count);
+            onRoom.accept(subscription);
+        }
+    }
+
+    /** Adds up a figure of the channel's consumers, as far as their messages are counted. */
+    int sum(ToIntFunction<ReadAhead<Arrived>> figure) {
+        int sum = 0;
         for (Subscription subscription : subscriptions.values()) {
             ReadAhead<Arrived> ahead = subscription.ahead();
-            sent += ahead == null ? 0 : ahead.sent();
+            sum += ahead == null ? 0 : figure.applyAsInt(ahead);
         }
-        return sent;
+        return sum;
     }
 
     /** Acks messages with the next {@link #flush}. */
@@ -251,12 +262,18 @@ final class HeldMessages {
         if (!acked.isEmpty()) {
             Map<QueueWorker, List<Held>> all = Map.copyOf(acked);
             acked.clear();
-            all.forEach(QueueWorker::ack);
+            all.forEach((worker, messages) -> worker.ack(messages, awaitsAcks(worker)));
         }
         if (!finished.isEmpty()) {
             finished.forEach(this::leave);
             finished.clear();
         }
+    }
+
+    private boolean awaitsAcks(QueueWorker worker) {
+        Subscription subscription = subscriptions.get(worker);
+        ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
+        return ahead != null && ahead.awaitsAcks();
     }
 
     /** Returns the sessions that have messages, or can get some. */

@@ -14,6 +14,7 @@ import java.util.function.LongSupplier;
  * What all connections share.
  *
  * @param heartbeat the interval that the broker proposes
+ * @param ackWindow the number of pending acks of a consumer that do not count towards its prefetch
  * @param maxBodyBytes the maximum size of a message's body
  */
 public record Services(
@@ -27,4 +28,5 @@ public record Services(
         NamespaceAdmin namespaces,
         LongSupplier nanos,
         Duration heartbeat,
+        int ackWindow,
         int maxBodyBytes) {}

@@ -69,8 +69,8 @@ final class SingleGets implements QueueWorker.Client {
     void get(ClientMethod.Get get, int method, String name) {
         AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(name), connection.id());
         Subscription reader = readers.computeIfAbsent(name, any -> {
-            Subscription begun =
-                    new Subscription("", connection.services().queues().read(queue, connection.loop(), this), true, 0);
+            Subscription begun = new Subscription(
+                    "", connection.services().queues().read(queue, connection.loop(), this), true, 0, 0);
             messages.begin(begun);
             return begun;
         });
@@ -192,6 +192,9 @@ final class SingleGets implements QueueWorker.Client {
     public void settled(int count) {
         outstanding.done(count);
     }
+
+    @Override
+    public void acksSecured(QueueWorker worker, int count) {}
 
     @Override
     public void ackedLate() {

@@ -19,6 +19,7 @@ final class Subscription {
     private final String tag;
     private final QueueWorker worker;
     private final boolean isAcked;
+    private final int ackWindow;
     private @Nullable ReadAhead<Arrived> ahead;
     private int held;
     private int unwritten;
@@ -31,12 +32,14 @@ final class Subscription {
     /**
      * @param isAcked whether the client acks its messages
      * @param prefetch the number of messages that the client takes without an ack; 0: unlimited
+     * @param ackWindow see {@link ReadAhead}
      */
-    Subscription(String tag, QueueWorker worker, boolean isAcked, int prefetch) {
+    Subscription(String tag, QueueWorker worker, boolean isAcked, int prefetch, int ackWindow) {
         this.tag = tag;
         this.worker = worker;
         this.isAcked = isAcked;
-        this.ahead = isAcked && prefetch > 0 ? new ReadAhead<>(prefetch, 0) : null;
+        this.ackWindow = ackWindow;
+        this.ahead = isAcked && prefetch > 0 ? new ReadAhead<>(prefetch, ackWindow, 0) : null;
     }
 
     /** Begins to count the messages of a consumer without a prefetch. Returns false if that is not necessary. */
@@ -44,7 +47,7 @@ final class Subscription {
         if (!isAcked || ahead != null) {
             return false;
         }
-        ahead = new ReadAhead<>(Integer.MAX_VALUE, held);
+        ahead = new ReadAhead<>(Integer.MAX_VALUE, ackWindow, held);
         return true;
     }
 

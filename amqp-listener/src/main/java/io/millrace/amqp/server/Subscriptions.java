@@ -95,7 +95,13 @@ final class Subscriptions implements QueueWorker.Client {
     }
 
     private int room() {
-        return common == 0 ? Integer.MAX_VALUE : Math.max(0, common - messages.sent());
+        return common == 0
+                ? Integer.MAX_VALUE
+                : ReadAhead.room(common, ackWindow(), messages.sum(ReadAhead::sent), messages.sum(ReadAhead::pending));
+    }
+
+    private int ackWindow() {
+        return connection.services().ackWindow();
     }
 
     void consume(ClientMethod.Consume method, String queueName) {
@@ -113,7 +119,7 @@ final class Subscriptions implements QueueWorker.Client {
         }
         AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(queueName), connection.id());
         QueueWorker worker = connection.services().queues().join(queue, method.exclusive(), connection.loop(), this);
-        Subscription subscription = new Subscription(tag, worker, !method.noAck(), prefetch);
+        Subscription subscription = new Subscription(tag, worker, !method.noAck(), prefetch, ackWindow());
         if (common > 0) {
             subscription.count();
         }
@@ -191,6 +197,11 @@ final class Subscriptions implements QueueWorker.Client {
     @Override
     public void settled(int count) {
         outstanding.done(count);
+    }
+
+    @Override
+    public void acksSecured(QueueWorker worker, int count) {
+        messages.acksSecured(worker, count);
     }
 
     @Override

@@ -10,11 +10,18 @@ import java.util.List;
  * The messages of a consumer with a prefetch. The queue needs a log entry for each delivery. So a fast consumer has some
  * messages here that wait until it has room. If it becomes slow, they return to the queue, for other consumers.
  *
+ * <p>An ack is pending until it is stored, or until another broker that leads the queue has received it. A crash of this
+ * broker loses pending acks. So the messages that the client has and those with pending acks together exceed the
+ * prefetch by at most the ack window.
+ *
  * @param <T> a message
  */
 public final class ReadAhead<T> {
     /** A consumer that acks later than this after the last message, or the last ack, is slow. */
     public static final Duration PATIENCE = Duration.ofMillis(100);
+
+    /** How long messages wait for a consumer whose acks are pending. Their leases are not extended meanwhile. */
+    public static final Duration ACK_PATIENCE = Duration.ofMillis(500);
 
     private static final int MOST = 64;
 
@@ -22,25 +29,39 @@ public final class ReadAhead<T> {
     private static final int MOST_ASKED = 1_000;
 
     private final int prefetch;
+    private final int ackWindow;
     private final Deque<T> waiting = new ArrayDeque<>();
     private int allowed;
     private int sent;
+    private int pending;
     private int asked;
     private int returning;
     private long lastNanos;
 
     /**
      * @param prefetch the number of messages that the client takes without an ack
+     * @param ackWindow the number of pending acks that do not count towards the prefetch
      * @param sent the number that it has already
      */
-    public ReadAhead(int prefetch, int sent) {
+    public ReadAhead(int prefetch, int ackWindow, int sent) {
         this.prefetch = prefetch;
+        this.ackWindow = ackWindow;
         this.sent = sent;
     }
 
     /** Returns the number of messages that the client has. */
     public int sent() {
         return sent;
+    }
+
+    /** Returns the number of the client's pending acks. */
+    public int pending() {
+        return pending;
+    }
+
+    /** Returns how many more messages a client may get under a prefetch. */
+    public static int room(int prefetch, int ackWindow, int sent, int pending) {
+        return Math.max(0, prefetch - sent - Math.max(0, pending - ackWindow));
     }
 
     /** Takes messages from the queue. */
@@ -56,7 +77,8 @@ public final class ReadAhead<T> {
      */
     public List<T> next(long nowNanos, int room) {
         List<T> next = new ArrayList<>();
-        while (returning == 0 && sent < prefetch && next.size() < room && !waiting.isEmpty()) {
+        int most = Math.min(room, room(prefetch, ackWindow, sent, pending));
+        while (returning == 0 && next.size() < most && !waiting.isEmpty()) {
             next.add(waiting.remove());
             sent++;
             lastNanos = nowNanos;
@@ -82,13 +104,24 @@ public final class ReadAhead<T> {
 
     /** Notes that the client has settled messages. */
     public void acked(int count, long nowNanos) {
-        sent -= count;
         allowed = isSlow(nowNanos) ? 0 : Math.min(MOST, 2 * allowed + 1);
+        sent -= count;
+        pending += count;
         lastNanos = nowNanos;
     }
 
+    /** Notes that acks are not pending any more. */
+    public void secured(int count) {
+        pending = Math.max(0, pending - count); // the client may have acked before its messages were counted
+    }
+
+    /** Whether the client has settled all its messages, and the next ones wait for its pending acks. */
+    public boolean awaitsAcks() {
+        return sent == 0 && pending > 0 && !waiting.isEmpty();
+    }
+
     private boolean isSlow(long nowNanos) {
-        return nowNanos - lastNanos > PATIENCE.toNanos();
+        return nowNanos - lastNanos > (awaitsAcks() ? ACK_PATIENCE : PATIENCE).toNanos();
     }
 
     /**

@@ -14,6 +14,7 @@ import io.millrace.broker.queue.worker.WorkerLine;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.LogRecord;
+import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -39,6 +40,10 @@ final class QueueWorkerTest {
     private final Deque<Request> requests = new ArrayDeque<>();
     private final QueueWorker worker =
             new QueueWorker(queue(), new Leader(), socket.eventLoop(), new Client(), () -> {});
+
+    private final Deque<Runnable> receipts = new ArrayDeque<>();
+    private int securedAcks;
+    private boolean isLeaderRemote;
 
     private record Request(List<Settling> wanted, Consumer<List<Settled>> answer) {}
 
@@ -104,6 +109,17 @@ final class QueueWorkerTest {
         }
 
         @Override
+        public void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
+            receipts.add(received);
+            settle(wanted, answer);
+        }
+
+        @Override
+        public boolean isRemote() {
+            return isLeaderRemote;
+        }
+
+        @Override
         public void left() {
             events.add("left");
         }
@@ -126,6 +142,11 @@ final class QueueWorkerTest {
         @Override
         public void settled(int count) {
             events.add("settled " + count);
+        }
+
+        @Override
+        public void acksSecured(QueueWorker from, int count) {
+            securedAcks += count;
         }
 
         @Override
@@ -171,10 +192,45 @@ final class QueueWorkerTest {
 
     @Test
     void eachLateAckOfARangeCountsOnce() {
-        worker.ack(held(2));
+        worker.ack(held(2), false);
         answer(EXPIRED);
         answer(EXPIRED);
         assertThat(events).containsExactly("ACK", "ACK", "late", "late", "settled 2");
+    }
+
+    @Test
+    void aReceiptOfAnotherBrokerSecuresAcksOnce() {
+        isLeaderRemote = true;
+        worker.ack(held(2), true);
+        assertThat(securedAcks).isZero();
+        receipts.remove().run();
+        socket.runPendingTasks();
+        assertThat(securedAcks).isEqualTo(2);
+        answer(DONE);
+        assertThat(securedAcks).isEqualTo(2);
+        assertThat(events).containsExactly("ACK", "settled 2");
+    }
+
+    @Test
+    void acksAtTheOwnBrokerAreSecuredWhenTheyAreStored() {
+        worker.ack(held(2), true);
+        assertThat(receipts).isEmpty();
+        answer(NO_LEADER);
+        assertThat(securedAcks).isZero();
+        socket.advanceTimeBy(1, TimeUnit.SECONDS);
+        socket.runScheduledPendingTasks();
+        answer(DONE);
+        assertThat(securedAcks).isEqualTo(2);
+    }
+
+    @Test
+    void onlyUrgentAcksOvertakeAnUnansweredRequest() {
+        List<Held> held = held(3);
+        worker.ack(held.subList(0, 1), false);
+        worker.ack(held.subList(1, 2), false);
+        assertThat(requests).hasSize(1);
+        worker.ack(held.subList(2, 3), true);
+        assertThat(requests.getLast().wanted()).containsExactly(new Settling(Kind.ACK, 0, 1, 3, 1, 0, ""));
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod.Publish;
 import io.millrace.amqp.wire.Properties;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -152,7 +153,7 @@ final class ChannelStateTest {
 
     @Test
     void aFastConsumerHasMessagesAhead() {
-        ReadAhead<String> ahead = new ReadAhead<>(1, 0);
+        ReadAhead<String> ahead = new ReadAhead<>(1, 1, 0);
         assertThat(ahead.wanted(ANY)).isEqualTo(1);
         assertThat(ahead.wanted(ANY)).isZero();
         ahead.arrived(List.of("a"));
@@ -171,8 +172,51 @@ final class ChannelStateTest {
     }
 
     @Test
+    void aConsumerWaitsWhenItsPendingAcksExceedTheWindow() {
+        ReadAhead<String> ahead = new ReadAhead<>(1, 1, 0);
+        ahead.arrived(List.of("a", "b", "c", "d"));
+        assertThat(ahead.next(0, ANY)).containsExactly("a");
+        ahead.acked(1, 0);
+        assertThat(ahead.next(0, ANY)).containsExactly("b");
+        assertThat(ahead.awaitsAcks()).isFalse();
+        ahead.acked(1, 0);
+        assertThat(ahead.next(0, ANY)).isEmpty();
+        assertThat(ahead.awaitsAcks()).isTrue();
+        assertThat(ahead.isLate(2 * ReadAhead.PATIENCE.toNanos()))
+                .as("the log is slow, not the client")
+                .isFalse();
+        assertThat(ahead.isLate(2 * ReadAhead.ACK_PATIENCE.toNanos())).isTrue();
+
+        ahead.secured(1);
+        assertThat(ahead.next(0, ANY)).containsExactly("c");
+    }
+
+    @Test
+    void aCrashRepeatsAtMostThePrefetchAndTheWindow() {
+        for (long seed = 0; seed < 200; seed++) {
+            RandomGenerator random = new SplittableRandom(seed);
+            int prefetch = random.nextInt(1, 6);
+            int window = random.nextInt(4);
+            ReadAhead<Integer> ahead = new ReadAhead<>(prefetch, window, 0);
+            int inHand = 0;
+            int pending = 0;
+            for (int step = 0; step < 200; step++) {
+                int acks = random.nextInt(inHand + 1);
+                int secured = random.nextInt(pending + 1);
+                ahead.acked(acks, 0);
+                ahead.secured(secured);
+                inHand -= acks;
+                pending += acks - secured;
+                ahead.arrived(Collections.nCopies(prefetch, step));
+                inHand += ahead.next(0, ANY).size();
+                assertThat(inHand).as("seed %d", seed).isEqualTo(Math.min(prefetch, prefetch + window - pending));
+            }
+        }
+    }
+
+    @Test
     void whatAClientReturnsIsTheNextToGo() {
-        ReadAhead<String> ahead = new ReadAhead<>(2, 0);
+        ReadAhead<String> ahead = new ReadAhead<>(2, 1, 0);
         assertThat(ahead.wanted(ANY)).isEqualTo(2);
         ahead.arrived(List.of("a", "b"));
         assertThat(ahead.next(0, ANY)).containsExactly("a", "b");
@@ -192,7 +236,7 @@ final class ChannelStateTest {
 
     @Test
     void consumersWithACommonLimitGetWhatHasRoom() {
-        ReadAhead<String> ahead = new ReadAhead<>(Integer.MAX_VALUE, 0);
+        ReadAhead<String> ahead = new ReadAhead<>(Integer.MAX_VALUE, 1, 0);
         assertThat(ahead.wanted(3)).isEqualTo(3);
         ahead.arrived(List.of("a", "b"));
         assertThat(ahead.next(0, 1)).containsExactly("a");

@@ -177,12 +177,19 @@ public record BrokerConfig(
      * @param port -1: there is none; 0: a free one
      * @param isRequired whether the broker does not start without it
      */
-    public record Amqp(int port, boolean isRequired, Duration heartbeat, Duration keepDoneTime, long keepDoneBytes) {
+    public record Amqp(
+            int port,
+            boolean isRequired,
+            Duration heartbeat,
+            int ackWindow,
+            Duration keepDoneTime,
+            long keepDoneBytes) {
         public static final int USUAL_PORT = 5672;
 
         public Amqp {
             Settings.AMQP_PORT.check(port);
             Settings.AMQP_HEARTBEAT.check(heartbeat);
+            Settings.AMQP_ACK_WINDOW.check(ackWindow);
             Settings.AMQP_KEEP_DONE_TIME.check(keepDoneTime);
             Settings.AMQP_KEEP_DONE_BYTES.check(keepDoneBytes);
         }

@@ -233,6 +233,7 @@ public final class ConfigLoader {
                 port == AUTOMATIC ? automatic : port,
                 port != AUTOMATIC && port >= 0,
                 value(Settings.AMQP_HEARTBEAT),
+                value(Settings.AMQP_ACK_WINDOW),
                 value(Settings.AMQP_KEEP_DONE_TIME),
                 value(Settings.AMQP_KEEP_DONE_BYTES));
     }

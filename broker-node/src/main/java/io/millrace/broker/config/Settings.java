@@ -365,6 +365,13 @@ public final class Settings {
             "60s",
             "Heartbeat interval that the broker proposes to AMQP clients, rounded up to seconds. The client's answer"
                     + " applies. 0s: none.");
+    public static final Setting<Integer> AMQP_ACK_WINDOW = Setting.number(
+            "amqp.ack-window",
+            0,
+            10_000,
+            "1",
+            "Number of acks of an AMQP consumer that may be in progress without delaying its next message. A crash of its broker"
+                    + " repeats at most its prefetch plus this number of messages. A larger window speeds up consumers with a small prefetch.");
     public static final Setting<Duration> AMQP_KEEP_DONE_TIME = Setting.duration(
             "amqp.keep-done-time",
             Duration.ofSeconds(1),
@@ -440,6 +447,7 @@ public final class Settings {
             KAFKA_GROUP_INITIAL_DELAY,
             AMQP_PORT,
             AMQP_HEARTBEAT,
+            AMQP_ACK_WINDOW,
             AMQP_KEEP_DONE_TIME,
             AMQP_KEEP_DONE_BYTES,
             SECURITY,

@@ -1,0 +1,182 @@
+package io.millrace.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.collect.Sets;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.it.cluster.ForkedCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/** Runs the pika programs of {@code clients/amqp}, and compares the tasks that senders confirmed with those that workers did. */
+final class PikaPrograms implements AutoCloseable {
+    static final String INTERPRETER = "/usr/bin/python3";
+    static final Path FOLDER = Path.of("clients/amqp").toAbsolutePath();
+    static final int USUAL_PORT = 5672;
+
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private final Path directory;
+    private final Map<Process, Path> outputs = new HashMap<>();
+    private final List<Process> workers = new ArrayList<>();
+
+    /** The senders, with the prefixes of their tasks. */
+    private final Map<Process, String> senders = new LinkedHashMap<>();
+
+    /**
+     * Where a program finds its broker.
+     *
+     * @param wrapper the command that runs the program in the broker's network
+     */
+    record Address(List<String> wrapper, int port) {
+        static Address local(int port) {
+            return new Address(List.of(), port);
+        }
+
+        /** Each broker of a cluster has a loopback interface of its own, and so the usual port. */
+        static Address of(ForkedCluster cluster, int broker) {
+            return new Address(cluster.network().wrapper(broker), USUAL_PORT);
+        }
+    }
+
+    /**
+     * @param sentAgain how often senders repeated a task whose confirm was lost
+     * @param deliveredAgain how often workers did a task more often than it was sent
+     */
+    record Outcome(int confirmed, int sentAgain, int deliveredAgain) {}
+
+    PikaPrograms(Path directory) {
+        this.directory = directory;
+    }
+
+    Process run(String script, Address broker, String... arguments) throws IOException {
+        Path output = directory.resolve("program-" + outputs.size() + ".txt");
+        List<String> command = new ArrayList<>(broker.wrapper());
+        command.addAll(List.of(INTERPRETER, FOLDER.resolve(script).toString(), Integer.toString(broker.port())));
+        command.addAll(List.of(arguments));
+        Process program = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        outputs.put(program, output);
+        return program;
+    }
+
+    /** Starts a worker with a prefetch of 1. */
+    Process work(Address broker) throws IOException {
+        Process worker = run("confirmed.py", broker, "work");
+        workers.add(worker);
+        return worker;
+    }
+
+    /** Starts a sender, which waits for the confirm of each task. */
+    Process send(Address broker, int tasks) throws IOException {
+        return send(broker, tasks, "inf");
+    }
+
+    /** Starts a sender that runs until {@link #stopSenders}. */
+    Process sendAtRate(Address broker, int tasksAMinute) throws IOException {
+        return send(broker, Integer.MAX_VALUE, Integer.toString(tasksAMinute));
+    }
+
+    private Process send(Address broker, int tasks, String tasksAMinute) throws IOException {
+        String prefix = "sender-" + senders.size() + "-";
+        Process sender = run(
+                "confirmed.py",
+                broker,
+                "send",
+                Integer.toString(tasks),
+                directory.resolve("stop").toString(),
+                prefix,
+                tasksAMinute);
+        senders.put(sender, prefix);
+        return sender;
+    }
+
+    void stopSenders() throws IOException {
+        Files.createFile(directory.resolve("stop"));
+    }
+
+    Path output(Process program) {
+        return Objects.requireNonNull(outputs.get(program));
+    }
+
+    List<String> lines(Process program) throws IOException {
+        return Files.readAllLines(output(program));
+    }
+
+    void awaitSuccess(Process program) throws Exception {
+        assertThat(program.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                .as("%s", lines(program))
+                .isTrue();
+        assertThat(program.exitValue()).as("%s", lines(program)).isZero();
+    }
+
+    /** Returns the tasks that the workers have done, each as often as they did it. */
+    List<String> done() throws IOException {
+        List<String> done = new ArrayList<>();
+        for (Process worker : workers) {
+            done.addAll(lines(worker));
+        }
+        return done;
+    }
+
+    void awaitDone(int count) {
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(done()).hasSizeGreaterThanOrEqualTo(count));
+    }
+
+    /** Waits until the senders have ended and the queue is empty. Asserts that every confirmed task is done. */
+    Outcome awaitAll(String bootstrap) throws Exception {
+        Map<String, Integer> sent = new HashMap<>();
+        int sentAgain = 0;
+        for (Map.Entry<Process, String> sender : senders.entrySet()) {
+            awaitSuccess(sender.getKey());
+            for (String line : lines(sender.getKey())) {
+                int number = Integer.parseInt(line.substring(line.indexOf(' ') + 1));
+                if (line.startsWith("repeated")) {
+                    sent.merge(sender.getValue() + number, 1, Integer::sum);
+                    sentAgain++;
+                } else {
+                    IntStream.range(0, number).forEach(task -> sent.merge(sender.getValue() + task, 1, Integer::sum));
+                }
+            }
+        }
+        try (MillraceClient client = Millrace.connect(bootstrap)) {
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> client.queues()
+                                    .describe("confirmed")
+                                    .partitions()
+                                    .get(0)
+                                    .pending()
+                            == 0);
+        }
+        assertThat(Sets.difference(sent.keySet(), Set.copyOf(done())))
+                .as("lost tasks")
+                .isEmpty();
+        Map<String, Integer> left = new HashMap<>(sent);
+        int deliveredAgain = 0;
+        for (String task : done()) {
+            deliveredAgain += left.merge(task, -1, Integer::sum) < 0 ? 1 : 0;
+        }
+        return new Outcome(sent.size(), sentAgain, deliveredAgain);
+    }
+
+    @Override
+    public void close() {
+        outputs.keySet().forEach(Process::destroyForcibly);
+    }
+}
