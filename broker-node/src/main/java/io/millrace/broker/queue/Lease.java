@@ -11,6 +11,7 @@ final class Lease {
     private @Nullable Worker holder;
     private long endNanos;
     private int underWay;
+    private boolean isWithdrawn;
 
     /** @param holder null: another leader granted the lease, and the worker is not known */
     Lease(Job job, @Nullable Worker holder, int attempt, long endNanos) {
@@ -34,8 +35,17 @@ final class Lease {
     }
 
     void extend(Worker by, long newEndNanos) {
-        holder = by;
-        endNanos = newEndNanos;
+        if (!isWithdrawn) {
+            holder = by;
+            endNanos = newEndNanos;
+        }
+    }
+
+    /** Ends the lease now, since its worker has not received the record. Later extensions have no effect. */
+    void withdraw(long nowNanos) {
+        isWithdrawn = true;
+        holder = null;
+        endNanos = nowNanos;
     }
 
     /** Returns when the lease expires if the worker does not settle or extend it. */

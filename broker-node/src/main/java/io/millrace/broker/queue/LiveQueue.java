@@ -18,7 +18,6 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -182,15 +182,14 @@ final class LiveQueue {
         }
     }
 
-    /** Returns messages that a worker has not received. Their leases expire if that fails. */
-    void release(Worker worker, List<Delivery> deliveries) {
-        settle(
-                worker,
-                deliveries.stream()
-                        .map(one -> Settling.of(
-                                Kind.LOSE, one.partition(), one.record().offset(), one.attempt(), 0))
-                        .toList(),
-                results -> {});
+    /** Returns messages that a worker has not received. Where another broker leads by now, their leases expire. */
+    void release(List<Delivery> deliveries) {
+        deliveries.stream().collect(Collectors.groupingBy(Delivery::partition)).forEach((partition, some) -> {
+            PartitionFeed feed = feeds.get(partition);
+            if (feed != null) {
+                feed.withdraw(some);
+            }
+        });
     }
 
     boolean hasWorkers() {

@@ -11,6 +11,7 @@ import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.source.Watchdog;
 import io.millrace.broker.queue.state.Backlog;
 import io.millrace.broker.queue.state.Job;
+import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
@@ -351,6 +352,19 @@ public final class PartitionFeed {
     /** Whether the feed has read enough of the log to write a settlement. */
     boolean accepts(Settling wanted) {
         return (!wanted.isRun() && leases.get(wanted.offset()) != null) || (isLive && scan.knows(wanted));
+    }
+
+    /** Takes back messages that their worker has not received. As for expired leases, a refused write is retried. */
+    void withdraw(List<Delivery> deliveries) {
+        long now = thread.nanos();
+        for (Delivery delivery : deliveries) {
+            Lease lease = leases.get(delivery.record().offset());
+            if (lease != null && lease.attempt() == delivery.attempt()) {
+                lease.withdraw(now);
+            }
+        }
+        leases.lookAt(now);
+        turn();
     }
 
     void renew(Worker worker, long asOfPing) {

@@ -36,8 +36,8 @@ final class Settlements {
     }
 
     /**
-     * Settles a lease that has expired. If an earlier leader granted it, this is not a failure: the record may have
-     * reached no worker. The end of a bound worker's stream is no failure either.
+     * Settles a lease that has expired. If an earlier leader granted it, or if it was withdrawn, this is not a failure:
+     * the record may have reached no worker. The end of a bound worker's stream is no failure either.
      */
     static Settlement overdue(Lease lease, QueueEntry.Settings settings) {
         Job job = lease.job();

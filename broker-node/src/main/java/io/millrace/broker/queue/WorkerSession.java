@@ -14,7 +14,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the calls of one stream of a worker to the queues' thread. Calls of a replaced stream have no effect. */
+/**
+ * Passes the calls of one stream of a worker to the queues' thread. Calls are dropped once another stream has resumed
+ * the worker.
+ */
 final class WorkerSession implements QueueDispatch.Session {
     private final CoordinatorThread thread;
     private final WorkerOptions options;
@@ -43,10 +46,10 @@ final class WorkerSession implements QueueDispatch.Session {
 
     private void release(List<Delivery> deliveries) {
         if (queue != null && worker != null) {
-            queue.release(worker, deliveries);
             if (worker.line() == line) {
                 worker.refund(deliveries);
             }
+            queue.release(deliveries);
         }
     }
 

@@ -214,14 +214,21 @@ final class QueueRig implements AutoCloseable {
     }
 
     Hands worker() {
-        return new Hands();
+        return worker(WorkerOptions.DEFAULT);
+    }
+
+    Hands worker(WorkerOptions options) {
+        return new Hands(options);
     }
 
     /** A worker that takes and settles as it is told. */
     final class Hands implements WorkerLine {
         private final BlockingQueue<Delivery> got = new LinkedBlockingQueue<>();
-        private final QueueDispatch.Session session =
-                dispatch.join(Caller.BROKER, "q", UUID.randomUUID(), WorkerOptions.DEFAULT, this);
+        private final QueueDispatch.Session session;
+
+        private Hands(WorkerOptions options) {
+            session = dispatch.join(Caller.BROKER, "q", UUID.randomUUID(), options, this);
+        }
 
         Hands credit(int messages) {
             session.credit(messages, 1 << 20);
