@@ -191,6 +191,10 @@ data-directory: /var/lib/millrace
 # free port. -1: none. auto: 5672, or none if that is in use, if listen.port is 0, or with security: on.
 #amqp.port: auto
 
+# Product name that the broker reports to AMQP clients. Some clients use RabbitMQ's extensions only with its
+# name: with another name, Celery's tasks with a countdown block their workers.
+#amqp.product: RabbitMQ
+
 # Heartbeat interval that the broker proposes to AMQP clients, rounded up to seconds. The client's answer
 # applies. 0s: none.
 #amqp.heartbeat: 60s

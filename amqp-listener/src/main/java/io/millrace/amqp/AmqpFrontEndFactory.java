@@ -87,6 +87,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 core.clientLogins(),
                 core.namespaces(),
                 around.nanos(),
+                config.amqp().product(),
                 config.amqp().heartbeat(),
                 config.amqp().ackWindow(),
                 limits.maxBatchBytes() - PROPERTIES_BYTES);

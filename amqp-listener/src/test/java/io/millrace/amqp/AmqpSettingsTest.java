@@ -55,4 +55,17 @@ final class AmqpSettingsTest {
                 .orElseThrow()
                 .config();
     }
+
+    @Test
+    void theBrokerReportsItsProductName(@TempDir Path data) throws Exception {
+        assertThat(product(data)).isEqualTo("RabbitMQ");
+        assertThat(product(data, "amqp.product=Mühle")).isEqualTo("Mühle");
+    }
+
+    private static String product(Path data, String... settings) throws Exception {
+        try (AmqpBroker broker = AmqpBroker.start(data, settings);
+                Connection connection = broker.clients().newConnection()) {
+            return String.valueOf(connection.getServerProperties().get("product"));
+        }
+    }
 }

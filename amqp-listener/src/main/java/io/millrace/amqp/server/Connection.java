@@ -247,7 +247,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         } else if (message instanceof AmqpException damaged) {
             fail(damaged, 0);
         } else if (message == FrameDecoder.Greeting.AMQP_0_9_1) {
-            send(0, Handshake.start(logins.mechanisms(certificate())));
+            send(0, Handshake.start(services.product(), logins.mechanisms(certificate())));
         } else {
             end(Unpooled.wrappedBuffer(PROTOCOL));
         }

@@ -27,6 +27,7 @@ public record Services(
         ClientLogins logins,
         NamespaceAdmin namespaces,
         LongSupplier nanos,
+        String product,
         Duration heartbeat,
         int ackWindow,
         int maxBodyBytes) {}

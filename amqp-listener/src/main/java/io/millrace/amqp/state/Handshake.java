@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The begin of a connection: login, limits, virtual host. */
 public final class Handshake {
-    /** Some clients require this name to use what RabbitMQ has beyond the protocol. */
-    private static final String PRODUCT = "RabbitMQ";
 
     /** 4.0 and newer would promise that there is no prefetch for a whole channel. */
     private static final String VERSION = "3.13.0";
@@ -54,12 +52,12 @@ public final class Handshake {
      *
      * @param mechanisms by which the client can log in, separated by spaces
      */
-    public static ServerMethod start(String mechanisms) {
+    public static ServerMethod start(String product, String mechanisms) {
         Map<String, Object> capabilities = new TreeMap<>();
         CAPABILITIES.forEach(capability -> capabilities.put(capability, true));
         Map<String, Object> properties = new TreeMap<>();
         properties.put("capabilities", capabilities);
-        properties.put("product", PRODUCT);
+        properties.put("product", product);
         properties.put("version", VERSION);
         properties.put("platform", "Java");
         properties.put("information", "This is Millrace, which serves the clients of RabbitMQ.");

@@ -180,6 +180,7 @@ public record BrokerConfig(
     public record Amqp(
             int port,
             boolean isRequired,
+            String product,
             Duration heartbeat,
             int ackWindow,
             Duration keepDoneTime,

@@ -232,6 +232,7 @@ public final class ConfigLoader {
         return new BrokerConfig.Amqp(
                 port == AUTOMATIC ? automatic : port,
                 port != AUTOMATIC && port >= 0,
+                value(Settings.AMQP_PRODUCT),
                 value(Settings.AMQP_HEARTBEAT),
                 value(Settings.AMQP_ACK_WINDOW),
                 value(Settings.AMQP_KEEP_DONE_TIME),

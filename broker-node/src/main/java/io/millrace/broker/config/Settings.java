@@ -358,6 +358,11 @@ public final class Settings {
             AUTO,
             "Port for clients of RabbitMQ (AMQP 0-9-1): on listen.host with security: on, otherwise on loopback. 0: any free port. -1: none. auto:"
                     + " 5672, or none if that is in use, if listen.port is 0, or with security: on.");
+    public static final Setting<String> AMQP_PRODUCT = Setting.text(
+            "amqp.product",
+            "RabbitMQ",
+            "Product name that the broker reports to AMQP clients. Some clients use RabbitMQ's extensions only with its name:"
+                    + " with another name, Celery's tasks with a countdown block their workers.");
     public static final Setting<Duration> AMQP_HEARTBEAT = Setting.duration(
             "amqp.heartbeat",
             Duration.ZERO,
@@ -446,6 +451,7 @@ public final class Settings {
             KAFKA_GROUP_MAX_MEMBERS,
             KAFKA_GROUP_INITIAL_DELAY,
             AMQP_PORT,
+            AMQP_PRODUCT,
             AMQP_HEARTBEAT,
             AMQP_ACK_WINDOW,
             AMQP_KEEP_DONE_TIME,

@@ -191,6 +191,7 @@ final class ConfigLoaderTest {
     }
 
     private static BrokerConfig.Amqp amqp(int port, boolean isRequired) {
-        return new BrokerConfig.Amqp(port, isRequired, Duration.ofMinutes(1), 1, Duration.ofDays(1), 64L << 20);
+        return new BrokerConfig.Amqp(
+                port, isRequired, "RabbitMQ", Duration.ofMinutes(1), 1, Duration.ofDays(1), 64L << 20);
     }
 }
