@@ -50,14 +50,14 @@ public final class Admin {
     private final ClusterView cluster;
     private final PartitionCalls calls;
     private final Positions positions;
-    private final long timeoutNanos;
+
     private final UnaryCalls brokers;
 
     Admin(ClusterView cluster, Positions positions, long timeoutNanos) {
         this.cluster = cluster;
         this.calls = new PartitionCalls(cluster);
         this.positions = positions;
-        this.timeoutNanos = timeoutNanos;
+
         this.brokers = new UnaryCalls(cluster, timeoutNanos);
     }
 
@@ -377,7 +377,7 @@ public final class Admin {
                                     answer.getTimestampMillis(),
                                     answer.getLogStart(),
                                     answer.getLogEnd())),
-                    timeoutNanos);
+                    brokers.timeoutNanos());
             return found;
         } catch (FaultException e) {
             throw Failures.of(e);

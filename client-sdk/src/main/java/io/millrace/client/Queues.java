@@ -48,13 +48,10 @@ import java.util.TreeMap;
 public final class Queues {
     private static final int PAGE = 1_000;
 
-    private final ClusterView cluster;
-    private final long timeoutNanos;
     private final UnaryCalls brokers;
 
     Queues(ClusterView cluster, long timeoutNanos) {
-        this.cluster = cluster;
-        this.timeoutNanos = timeoutNanos;
+
         this.brokers = new UnaryCalls(cluster, timeoutNanos);
     }
 
@@ -154,7 +151,12 @@ public final class Queues {
             if (asked.add(leader)) {
                 try {
                     BrokerAddress broker = new BrokerAddress(leader.getHost(), leader.getPort());
-                    take(cluster.connection(broker).call(Unary.EXPLAIN_QUEUE, request, timeoutNanos), found, open);
+                    take(
+                            brokers.cluster()
+                                    .connection(broker)
+                                    .call(Unary.EXPLAIN_QUEUE, request, brokers.timeoutNanos()),
+                            found,
+                            open);
                 } catch (FaultException e) {
                     throw Failures.of(e);
                 }

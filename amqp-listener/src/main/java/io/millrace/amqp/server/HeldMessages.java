@@ -168,7 +168,7 @@ final class HeldMessages {
 
     private void noted(QueueWorker worker, int count) {
         Subscription subscription = forget(worker, count);
-        ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
+        ReadAhead<Arrived> ahead = ahead(subscription);
         if (subscription != null && ahead != null) {
             ahead.acked(count, nanos.getAsLong());
             onRoom.accept(subscription); // within the ack window, without waiting until the log has the ack
@@ -179,7 +179,7 @@ final class HeldMessages {
         flush(); // in the order of the client's methods
         each(some, (worker, messages) -> {
             Subscription subscription = forget(worker, messages.size());
-            ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
+            ReadAhead<Arrived> ahead = ahead(subscription);
             if (subscription == null || ahead == null) {
                 giveBack(messages);
             } else {
@@ -187,6 +187,10 @@ final class HeldMessages {
                 giveBack(subscription, ahead, messages);
             }
         });
+    }
+
+    private static @Nullable ReadAhead<Arrived> ahead(@Nullable Subscription subscription) {
+        return subscription == null ? null : subscription.ahead();
     }
 
     private @Nullable Subscription forget(QueueWorker worker, int count) {
@@ -220,7 +224,7 @@ final class HeldMessages {
     /** Gives the consumers the room that secured acks have freed. */
     void acksSecured(QueueWorker worker, int count) {
         Subscription subscription = subscriptions.get(worker);
-        ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
+        ReadAhead<Arrived> ahead = ahead(subscription);
         if (subscription != null && ahead != null) {
             ahead.secured(count);
             onRoom.accept(subscription);
@@ -271,8 +275,7 @@ final class HeldMessages {
     }
 
     private boolean awaitsAcks(QueueWorker worker) {
-        Subscription subscription = subscriptions.get(worker);
-        ReadAhead<Arrived> ahead = subscription == null ? null : subscription.ahead();
+        ReadAhead<Arrived> ahead = ahead(subscriptions.get(worker));
         return ahead != null && ahead.awaitsAcks();
     }
 
