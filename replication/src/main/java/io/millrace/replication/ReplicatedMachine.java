@@ -42,6 +42,14 @@ public interface ReplicatedMachine<R> {
     @Nullable
     Extent payload(long term, long raftIndex);
 
+    /**
+     * Returns whether callers wait until followers have applied an entry. The leader then sends each commit index at once,
+     * which costs one more request for each entry.
+     */
+    default boolean isAwaitedOnFollowers() {
+        return false;
+    }
+
     /** The leadership changed, or this replica became a ready leader. Called in order; must not block. */
     void onLeadership(Leadership leadership);
 }

@@ -154,6 +154,13 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
         return stored.containsKey(PREFIX + "durable");
     }
 
+    /** Whether the settings of a topic have a declaration with {@code x-expires}. */
+    static boolean isStoredWithExpiry(Map<String, String> stored) {
+        return stored.containsKey(ARGUMENT + EXPIRES)
+                && isStored(stored)
+                && ofStored(stored).expiresMillis() > 0;
+    }
+
     /** Returns the declaration of a stored queue. One that another client created counts as durable. */
     static Declaration ofStored(Map<String, String> stored) {
         SortedMap<String, String> arguments = new TreeMap<>();

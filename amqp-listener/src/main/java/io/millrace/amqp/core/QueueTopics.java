@@ -8,14 +8,16 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -54,9 +56,9 @@ final class QueueTopics {
         String name = queue.name();
         QueueEntry.Settings settings = declaration.settings();
         // Another topic may have the queue's name, or a deleted queue's topic may still have it: add a random part.
-        String readable =
-                name.substring(0, Math.min(name.length(), TOPIC_NAME_ROOM)).replaceAll("[^a-zA-Z0-9._-]", "-");
-        String topic = "amqp-" + readable + "-" + UUID.randomUUID().toString().substring(0, 8);
+        String readable = TopicName.withLegalCharacters(name.substring(0, Math.min(name.length(), TOPIC_NAME_ROOM)));
+        String topic = "amqp-" + readable + "-"
+                + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
         Map<String, String> stored = new HashMap<>(declared);
         stored.put(CREATOR, self);
         Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", stored);

@@ -24,10 +24,8 @@ final class UnusedQueues {
     /** When each queue was used last, by its id. */
     private final Map<UUID, Long> used = new ConcurrentHashMap<>();
 
-    private final SelectedTopics expiring =
-            new SelectedTopics(topic -> !topic.queues().isEmpty()
-                    && Declaration.isStored(topic.foreignConfig())
-                    && Declaration.ofStored(topic.foreignConfig()).expiresMillis() > 0);
+    private final SelectedTopics expiring = new SelectedTopics(
+            topic -> !topic.queues().isEmpty() && Declaration.isStoredWithExpiry(topic.foreignConfig()));
 
     UnusedQueues(Partitions partitions, AmqpQueues queues, QueueWays ways, LongSupplier nanos) {
         this.partitions = partitions;

@@ -91,7 +91,8 @@ public final class ActiveMember implements AutoCloseable {
                 view,
                 this::moveFailures,
                 nanos);
-        this.follower = new MetadataFollower(membership.leaders(), membership.peers(), view, self, this::leadsMetadata);
+        this.follower = new MetadataFollower(
+                membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaVersion);
         this.catchUp = new CatchUp(own, membership.leaders(), membership.peers(), self, nanos);
         this.balance = new LeaderBalance(self, own, view::image, broker -> presence(broker, nanos), nanos);
         this.search = new LeaderSearch(
@@ -143,6 +144,11 @@ public final class ActiveMember implements AutoCloseable {
 
     private Map<Integer, String> moveFailures() {
         return placement.failures();
+    }
+
+    private long replicaVersion() {
+        MetadataReplica replica = own.metadata();
+        return replica == null ? -1 : replica.image().version();
     }
 
     private boolean leadsMetadata() {
@@ -214,10 +220,11 @@ public final class ActiveMember implements AutoCloseable {
     }
 
     /**
-     * Handles changed metadata, here or at its leader: notifies the followers, and opens streams to new brokers. Does
-     * not block.
+     * Handles changed metadata, here or at its leader: notifies the leader or the followers, and opens streams to new
+     * brokers. Does not block.
      */
     public void metadataAdvanced() {
+        follower.advanced();
         membership.server().metadataChanged();
         membership.connect();
     }

@@ -1,16 +1,21 @@
 package io.millrace.broker.name;
 
+import com.google.common.base.CharMatcher;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.nio.charset.StandardCharsets;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The rules for the names of topics, groups and queues. Pure. */
 public final class TopicName {
     public static final int MAX_LENGTH = 249;
     private static final int MAX_QUEUE_BYTES = 255;
-    private static final Pattern LEGAL = Pattern.compile("[a-zA-Z0-9._-]{1," + MAX_LENGTH + "}");
+    private static final CharMatcher ILLEGAL = CharMatcher.inRange('a', 'z')
+            .or(CharMatcher.inRange('A', 'Z'))
+            .or(CharMatcher.inRange('0', '9'))
+            .or(CharMatcher.anyOf("._-"))
+            .negate()
+            .precomputed();
 
     private TopicName() {}
 
@@ -75,8 +80,17 @@ public final class TopicName {
         return isLegal(name);
     }
 
+    /** Returns a text with a hyphen in place of the characters that the name of a topic must not have. */
+    public static String withLegalCharacters(String text) {
+        return ILLEGAL.replaceFrom(text, '-');
+    }
+
     private static boolean isLegal(String name) {
-        return LEGAL.matcher(name).matches() && !name.equals(".") && !name.equals("..");
+        return !name.isEmpty()
+                && name.length() <= MAX_LENGTH
+                && ILLEGAL.matchesNoneOf(name)
+                && !name.equals(".")
+                && !name.equals("..");
     }
 
     private static Fault refused(String name, String why) {

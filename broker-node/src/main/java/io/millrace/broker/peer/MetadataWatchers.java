@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The brokers that follow the metadata from this one, its leader. Each broker is sent the newest image once it has
  * shown the previous one. So a slow broker has at most one image in flight. After the first image, only changes are
- * sent. The stream of a broker that is no longer a member ends after one last image. Thread safe.
+ * sent. A broker whose own replica keeps up is only sent announcements of versions. The stream of a broker that is
+ * no longer a member ends after one last image. Thread safe.
  */
 final class MetadataWatchers {
     private final Supplier<ClusterImage> leadersImage;
@@ -55,7 +56,12 @@ final class MetadataWatchers {
         private long shown = -1;
         private long sent = -1;
         private ClusterImage sentImage = ClusterImage.EMPTY;
+
+        /** The newest image that the broker is known to have. */
+        private ClusterImage shownImage = ClusterImage.EMPTY;
+
         private boolean takesChanges;
+        private boolean followsReplica;
         private boolean isBegun;
         private boolean isSlow;
         private boolean isEnded;
@@ -71,6 +77,12 @@ final class MetadataWatchers {
             try {
                 shown = Math.max(shown, request.getVersion());
                 takesChanges = request.getTakesChanges();
+                noteShown(sentImage);
+                if (followsReplica && !request.getFollowsReplica()) { // the replica lags
+                    sent = shown;
+                    sentImage = shownImage.version() == shown ? shownImage : ClusterImage.EMPTY;
+                }
+                followsReplica = request.getFollowsReplica();
                 isBegun = true;
                 isSlow = false;
                 acked.signalAll();
@@ -78,6 +90,16 @@ final class MetadataWatchers {
                 lock.unlock();
             }
             executor.execute(this::sendNewest);
+        }
+
+        /** Also releases older images, which would keep deleted topics in memory. */
+        private void noteShown(ClusterImage image) {
+            if (image.version() == shown) {
+                shownImage = image;
+                if (followsReplica && sent <= shown) {
+                    sentImage = image;
+                }
+            }
         }
 
         private void sendNewest() {
@@ -103,6 +125,7 @@ final class MetadataWatchers {
         private void send(ClusterImage image, boolean isLast) {
             lock.lock();
             try {
+                noteShown(image);
                 // The first image is sent even where the caller has it already: the caller needs to know that it is the
                 // leader's.
                 boolean isNews = sent < 0 || image.version() > Math.max(shown, sent);
@@ -110,8 +133,15 @@ final class MetadataWatchers {
                     return;
                 }
                 sent = image.version();
-                ImageParts.split(image, takesChanges ? sentImage : ClusterImage.EMPTY)
-                        .forEach(responses::onNext);
+                if (followsReplica && !isLast) {
+                    responses.onNext(MetadataPart.newBuilder()
+                            .setVersion(sent)
+                            .setAnnouncement(true)
+                            .build());
+                } else {
+                    ImageParts.split(image, takesChanges && !isLast ? sentImage : ClusterImage.EMPTY)
+                            .forEach(responses::onNext);
+                }
                 sentImage = image;
             } catch (RuntimeException e) {
                 isEnded = true;
@@ -194,9 +224,10 @@ final class MetadataWatchers {
 
     /**
      * Waits until all followers show a version, so that the caller finds its change at any broker. A follower that does
-     * not show it in time is not waited for again until it sends its next request.
+     * not show it in time is not waited for again until it sends its next request. Returns whether all followers
+     * show it.
      */
-    void awaitShown(long version, long timeoutNanos) throws InterruptedException {
+    boolean awaitShown(long version, long timeoutNanos) throws InterruptedException {
         lock.lock();
         try {
             long left = timeoutNanos;
@@ -206,6 +237,7 @@ final class MetadataWatchers {
             for (Watcher one : watchers) {
                 one.isSlow |= one.shown < version;
             }
+            return watchers.stream().noneMatch(one -> one.isSlow);
         } finally {
             lock.unlock();
         }

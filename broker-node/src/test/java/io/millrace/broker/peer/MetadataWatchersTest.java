@@ -3,7 +3,6 @@ package io.millrace.broker.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
@@ -16,7 +15,9 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -40,69 +41,42 @@ final class MetadataWatchersTest {
         AtomicReference<ClusterImage> newest = new AtomicReference<>(before);
         Fault removal = Fault.of(ErrorCode.STALE_BROKER, "broker/4", "Broker 4 was removed.");
         MetadataWatchers watchers = new MetadataWatchers(newest::get, Runnable::run, new PeerErrors(1));
-        Received received = new Received();
+        Queue<MetadataPart> parts = new ArrayDeque<>();
+        Collected<MetadataPart> received = new Collected<>(parts);
         watchers.add(received, () -> before.equals(newest.get()) ? null : removal)
                 .onNext(WatchMetadataRequest.newBuilder().setVersion(-1).build());
-        assertThat(received.failure).isNull();
+        assertThat(received.failure()).isNull();
 
         newest.set(image); // the broker has not shown the first image
         watchers.changed();
-        assertThat(received.image).isEqualTo(image.withoutAccess());
-        assertThat(received.failure).hasMessageContaining("was removed");
+        assertThat(last(parts)).isEqualTo(image.withoutAccess());
+        assertThat(received.failure()).hasMessageContaining("was removed");
+    }
+
+    @Test
+    void changesWithoutUsersDoNotKeepThoseOfTheReplica() {
+        ClusterImage next = ClusterImageTest.changed(image.takeProducerIds(1)).withoutAccess();
+
+        assertThat(new ImageParts(image)
+                        .add(ImageParts.split(next, image.withoutAccess()).get(0)))
+                .isEqualTo(next);
     }
 
     private @Nullable ClusterImage received() {
-        Received received = new Received();
+        Queue<MetadataPart> parts = new ArrayDeque<>();
+        Collected<MetadataPart> received = new Collected<>(parts);
         new MetadataWatchers(() -> image, Runnable::run, new PeerErrors(1))
                 .add(received, () -> null)
                 .onNext(WatchMetadataRequest.getDefaultInstance());
-        return received.image;
+        return last(parts);
     }
 
-    private static final class Received extends ServerCallStreamObserver<MetadataPart> {
-        private final ImageParts parts = new ImageParts();
-        private @Nullable ClusterImage image;
-        private @Nullable Throwable failure;
-
-        @Override
-        public void onNext(MetadataPart part) {
-            image = parts.add(part);
+    private static @Nullable ClusterImage last(Queue<MetadataPart> parts) {
+        ImageParts joined = new ImageParts();
+        ClusterImage last = null;
+        for (MetadataPart part : parts) {
+            last = joined.add(part);
         }
-
-        @Override
-        public void onError(Throwable why) {
-            failure = why;
-        }
-
-        @Override
-        public void onCompleted() {}
-
-        @Override
-        public boolean isCancelled() {
-            return false;
-        }
-
-        @Override
-        public void setOnCancelHandler(Runnable handler) {}
-
-        @Override
-        public void setCompression(String compression) {}
-
-        @Override
-        public boolean isReady() {
-            return true;
-        }
-
-        @Override
-        public void setOnReadyHandler(Runnable handler) {}
-
-        @Override
-        public void request(int count) {}
-
-        @Override
-        public void setMessageCompression(boolean enable) {}
-
-        @Override
-        public void disableAutoInboundFlowControl() {}
+        return last;
     }
 }

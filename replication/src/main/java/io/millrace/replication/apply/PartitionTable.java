@@ -75,7 +75,9 @@ public final class PartitionTable {
      * at the time when the stream reaches it.
      */
     public Stream<Partition> written(Predicate<UUID> wanted) {
-        return topics.values().stream().filter(topic -> wanted.test(topic.id())).flatMap(TopicPartitions::written);
+        return topics.values().stream()
+                .filter(topic -> topic.isWritten() && wanted.test(topic.id()))
+                .flatMap(TopicPartitions::written);
     }
 
     /** Returns the totals of each topic. */

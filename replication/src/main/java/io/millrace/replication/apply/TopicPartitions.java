@@ -103,6 +103,11 @@ final class TopicPartitions {
         return IntStream.range(0, states.length()).mapToObj(states::get).filter(Objects::nonNull);
     }
 
+    /** Whether a partition was ever written. */
+    boolean isWritten() {
+        return written.length() > 0;
+    }
+
     TopicStatus status() {
         return status;
     }

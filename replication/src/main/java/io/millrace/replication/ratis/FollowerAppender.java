@@ -79,10 +79,14 @@ final class FollowerAppender extends LogAppenderBase {
 
     private final RaftServerCalls calls;
     private final LongSupplier nanos;
+    private final boolean isCommitUrgent;
     private volatile Flight flight;
     private volatile @Nullable Thread thread;
     private volatile boolean isCalled;
     private volatile long heardCommit = -1;
+    /** The last commit index that was sent at once, where it is urgent. */
+    private volatile long urgentCommit = -1;
+
     private volatile long callId;
 
     // Owned by the appender's thread:
@@ -99,6 +103,8 @@ final class FollowerAppender extends LogAppenderBase {
         super(server, leader, follower);
         this.calls = calls;
         this.nanos = nanos;
+        this.isCommitUrgent =
+                server.getStateMachine() instanceof ShardStateMachine<?> machine && machine.isAwaitedOnFollowers();
         this.flight = new Flight(follower.getNextIndex());
     }
 
@@ -123,9 +129,17 @@ final class FollowerAppender extends LogAppenderBase {
      */
     @Override
     public void notifyLogAppender() {
-        if ((hasAppendEntries() && !flight.isFull()) || getHeartbeatWaitTimeMs() <= 0) {
+        if ((hasAppendEntries() && !flight.isFull()) || getHeartbeatWaitTimeMs() <= 0 || hasUrgentCommit()) {
             wake();
         }
+    }
+
+    /** Whether the commit index needs a heartbeat now. A follower accepts it only up to the entries that it has forced. */
+    private boolean hasUrgentCommit() {
+        return isCommitUrgent
+                && !hasPendingDataRequests()
+                && !hasAppendEntries()
+                && getRaftLog().getLastCommittedIndex() > urgentCommit;
     }
 
     private void wake() {
@@ -185,6 +199,10 @@ final class FollowerAppender extends LogAppenderBase {
             return COMMIT_NANOS;
         }
         flight.isAwaited = false;
+        if (hasUrgentCommit()) {
+            urgentCommit = getRaftLog().getLastCommittedIndex();
+            send(true);
+        }
         return Math.min(TimeUnit.MILLISECONDS.toNanos(Math.max(1, getHeartbeatWaitTimeMs())), tellCommitted());
     }
 
@@ -251,7 +269,7 @@ final class FollowerAppender extends LogAppenderBase {
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
         getLeaderState().onAppendEntriesReply(this, reply);
-        if (current.isAwaited) {
+        if (current.isAwaited || hasUrgentCommit()) {
             wake();
         }
     }

@@ -117,6 +117,10 @@ final class ShardStateMachine<R>
         }
     }
 
+    boolean isAwaitedOnFollowers() {
+        return machine.isAwaitedOnFollowers();
+    }
+
     /** Records that the machine's storage is durable up to this index. Ratis treats it as the latest snapshot. */
     void checkpointed(long term, long raftIndex) {
         TermIndex known = durable;

@@ -10,6 +10,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -86,8 +87,8 @@ public record ClusterImage(
             List<String> features,
             @Nullable UUID beside) {
         public NewTopic {
-            config = Map.copyOf(config);
-            foreignConfig = Map.copyOf(foreignConfig);
+            config = SharedSettings.of(config);
+            foreignConfig = SharedSettings.of(foreignConfig);
             features = List.copyOf(features);
         }
 
@@ -152,11 +153,13 @@ public record ClusterImage(
 
     /** Returns the number of replicas of each data shard. Topics are stored in shards, and have the same number. */
     public int replication() {
-        return shards.values().stream()
-                .filter(shard -> shard.kind() == ShardEntry.Kind.DATA)
-                .mapToInt(shard -> shard.replicas().size())
-                .min()
-                .orElse(1);
+        int fewest = Integer.MAX_VALUE;
+        for (ShardEntry shard : shards.values()) {
+            if (shard.kind() == ShardEntry.Kind.DATA) {
+                fewest = Math.min(fewest, shard.replicas().size());
+            }
+        }
+        return fewest == Integer.MAX_VALUE ? 1 : fewest;
     }
 
     /** Returns the rack of a shard's preferred leader; empty: not known. */
@@ -368,12 +371,7 @@ public record ClusterImage(
     }
 
     List<Topic.Partition> layOut(int count, @Nullable Topic beside) {
-        Map<Integer, Integer> load = new TreeMap<>();
-        shards.values().stream()
-                .filter(shard -> shard.kind() == ShardEntry.Kind.DATA)
-                .forEach(shard -> load.put(shard.id(), 0));
-        topics.partitionsOfShards().forEach((shard, carried) -> load.merge(shard, carried, Integer::sum));
-        List<KeyRange> ranges = KeyRange.divide(count);
+        Map<Integer, Integer> load = new HashMap<>(topics.partitionsOfShards());
         List<Topic.Partition> partitions = new ArrayList<>(count);
         for (int number = 0; number < count; number++) {
             // With twice as many partitions, the keys of partition n are in n and n + half: the modulo finds their
@@ -384,16 +382,27 @@ public record ClusterImage(
                             .get(number % beside.partitions().size())
                             .shard();
             load.merge(shard, 1, Integer::sum);
-            partitions.add(new Topic.Partition(ranges.get(number), List.of(), List.of(new Topic.Link(shard, 0, 0))));
+            partitions.add(new Topic.Partition(
+                    KeyRange.share(number, count), List.of(), List.of(new Topic.Link(shard, 0, 0))));
         }
         return partitions;
     }
 
-    private static int emptiest(Map<Integer, Integer> load) {
-        return load.entrySet().stream()
-                .min(Map.Entry.<Integer, Integer>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
-                .orElseThrow()
-                .getKey();
+    /** Returns the data shard with the fewest partitions; of several, the first. */
+    private int emptiest(Map<Integer, Integer> load) {
+        int emptiest = -1;
+        int fewest = Integer.MAX_VALUE;
+        for (ShardEntry shard : shards.values()) {
+            int partitions = load.getOrDefault(shard.id(), 0);
+            if (shard.kind() == ShardEntry.Kind.DATA && partitions < fewest) {
+                emptiest = shard.id();
+                fewest = partitions;
+            }
+        }
+        if (emptiest < 0) {
+            throw new IllegalStateException("the cluster has no data shard");
+        }
+        return emptiest;
     }
 
     /** CREATING → LIVE. Also confirms that the shards have created partitions that were added. */

@@ -1,7 +1,6 @@
 package io.millrace.broker.metadata.image;
 
-import com.google.common.collect.Interner;
-import com.google.common.collect.Interners;
+import com.google.common.collect.ImmutableList;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import java.util.List;
@@ -9,7 +8,6 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * A topic. Immutable.
@@ -34,9 +32,6 @@ public record Topic(
         List<String> features,
         Map<String, QueueEntry> queues) {
 
-    /** Thousands of topics have the same settings, in memory once. */
-    private static final Interner<Map<String, String>> SETTINGS = Interners.newWeakInterner();
-
     /** The topic was created together with its queue. */
     static final String DECLARED = "declared";
     /** Partitions were added, and not all shards have created theirs. */
@@ -47,8 +42,8 @@ public record Topic(
 
     public Topic {
         partitions = EvenPartitions.compact(partitions);
-        config = SETTINGS.intern(Map.copyOf(config));
-        foreignConfig = SETTINGS.intern(Map.copyOf(foreignConfig));
+        config = SharedSettings.of(config);
+        foreignConfig = SharedSettings.of(foreignConfig);
         features = List.copyOf(features);
         queues = Map.copyOf(queues);
     }
@@ -125,7 +120,7 @@ public record Topic(
         return with(
                 State.LIVE,
                 partitions,
-                Stream.concat(features.stream(), Stream.of(GROWING)).toList(),
+                ImmutableList.<String>builder().addAll(features).add(GROWING).build(),
                 Map.of(queue.name(), queue));
     }
 

@@ -223,7 +223,7 @@ final class EntryDecision {
             case DECLARE_QUEUE ->
                 QueueChanges.declare(
                         image,
-                        MetadataCodec.newTopic(entry.getDeclareQueue().getTopic()),
+                        MetadataCodec.newTopic(entry.getDeclareQueue()),
                         QueueCodec.queue(entry.getDeclareQueue().getQueue()));
             case DROP_QUEUE ->
                 QueueChanges.drop(

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.replica;
 
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -19,6 +20,7 @@ import io.millrace.internal.v1.BrokerState;
 import io.millrace.internal.v1.ChainRow;
 import io.millrace.internal.v1.ClusterRow;
 import io.millrace.internal.v1.CreateTopicIntent;
+import io.millrace.internal.v1.DeclareQueue;
 import io.millrace.internal.v1.ListenerRow;
 import io.millrace.internal.v1.PartitionRow;
 import io.millrace.internal.v1.ShardKind;
@@ -29,8 +31,8 @@ import io.millrace.internal.v1.TopicRow;
 import io.millrace.internal.v1.TopicState;
 import io.millrace.internal.v1.TopicTimestamps;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -148,6 +150,22 @@ public final class MetadataCodec {
     }
 
     static TopicRow topicRow(Topic topic) {
+        return beforeSettings(topic)
+                .putAllConfig(topic.config())
+                .putAllForeignConfig(topic.foreignConfig())
+                .mergeFrom(afterSettings(topic))
+                .build();
+    }
+
+    /** Returns the encoded {@link #topicRow}, from three parts in the order of their field numbers. */
+    static byte[] topicBytes(Topic topic) {
+        return Bytes.concat(
+                beforeSettings(topic).build().toByteArray(),
+                SettingsCodec.encode(topic.config(), topic.foreignConfig()).toByteArray(),
+                afterSettings(topic).toByteArray());
+    }
+
+    private static TopicRow.Builder beforeSettings(Topic topic) {
         TopicRow.Builder row = TopicRow.newBuilder()
                 .setId(IdBytes.of(topic.id()))
                 .setNamespace(topic.namespace().stored())
@@ -158,26 +176,28 @@ public final class MetadataCodec {
                         TopicConfig.timestamps(topic.config()) == TopicConfig.Timestamps.LOG_APPEND_TIME
                                 ? TopicTimestamps.LOG_APPEND_TIME
                                 : TopicTimestamps.CREATE_TIME)
-                .setReplication(topic.replication())
-                .putAllConfig(topic.config())
-                .putAllForeignConfig(topic.foreignConfig())
-                .addAllFeatures(topic.features());
+                .setReplication(topic.replication());
         for (Topic.Partition partition : topic.partitions()) {
             PartitionRow.Builder partitionRow = PartitionRow.newBuilder()
                     .setKeyLow(partition.keys().low())
                     .setKeyHigh(partition.keys().high())
                     .addAllParents(partition.parents());
-            partition
-                    .chain()
-                    .forEach(link -> partitionRow.addChain(ChainRow.newBuilder()
-                            .setShard(link.shard())
-                            .setFirstOffset(link.firstOffset())
-                            .setEpochBase(link.epochBase())));
+            for (Topic.Link link : partition.chain()) {
+                partitionRow.addChain(ChainRow.newBuilder()
+                        .setShard(link.shard())
+                        .setFirstOffset(link.firstOffset())
+                        .setEpochBase(link.epochBase()));
+            }
             row.addPartitions(partitionRow);
         }
-        topic.queues().values().stream()
-                .sorted(Comparator.comparing(QueueEntry::name))
-                .forEach(queue -> row.addQueues(QueueCodec.row(queue)));
+        return row;
+    }
+
+    private static TopicRow afterSettings(Topic topic) {
+        TopicRow.Builder row = TopicRow.newBuilder().addAllFeatures(topic.features());
+        for (QueueEntry queue : new TreeMap<>(topic.queues()).values()) {
+            row.addQueues(QueueCodec.row(queue));
+        }
         return row.build();
     }
 
@@ -207,6 +227,21 @@ public final class MetadataCodec {
     }
 
     public static CreateTopicIntent intent(NewTopic topic) {
+        return withoutSettings(topic)
+                .putAllConfig(topic.config())
+                .putAllForeignConfig(topic.foreignConfig())
+                .build();
+    }
+
+    static DeclareQueue declare(NewTopic topic, QueueEntry queue) {
+        return DeclareQueue.newBuilder()
+                .setTopic(withoutSettings(topic))
+                .setTopicSettings(SettingsCodec.encode(topic.config(), topic.foreignConfig()))
+                .setQueue(QueueCodec.row(queue))
+                .build();
+    }
+
+    private static CreateTopicIntent.Builder withoutSettings(NewTopic topic) {
         return CreateTopicIntent.newBuilder()
                 .setName(topic.name())
                 .setTopicId(IdBytes.of(topic.id()))
@@ -214,14 +249,21 @@ public final class MetadataCodec {
                 .setPartitions(topic.partitions())
                 .setReplication(topic.replication())
                 .setPlacement(placement(topic.placement()))
-                .putAllConfig(topic.config())
-                .putAllForeignConfig(topic.foreignConfig())
                 .addAllFeatures(topic.features())
-                .setBeside(topic.beside() == null ? ByteString.EMPTY : IdBytes.of(topic.beside()))
-                .build();
+                .setBeside(topic.beside() == null ? ByteString.EMPTY : IdBytes.of(topic.beside()));
     }
 
     static NewTopic newTopic(CreateTopicIntent intent) {
+        return newTopic(intent, new SettingsCodec.Settings(intent.getConfigMap(), intent.getForeignConfigMap()));
+    }
+
+    static NewTopic newTopic(DeclareQueue command) {
+        return command.getTopicSettings().isEmpty()
+                ? newTopic(command.getTopic())
+                : newTopic(command.getTopic(), SettingsCodec.decode(command.getTopicSettings()));
+    }
+
+    private static NewTopic newTopic(CreateTopicIntent intent, SettingsCodec.Settings settings) {
         return new NewTopic(
                 IdBytes.id(intent.getTopicId()),
                 Namespace.ofStored(intent.getNamespace()),
@@ -229,8 +271,8 @@ public final class MetadataCodec {
                 intent.getPartitions(),
                 intent.getReplication(),
                 placement(intent.getPlacement()),
-                intent.getConfigMap(),
-                intent.getForeignConfigMap(),
+                settings.config(),
+                settings.foreignConfig(),
                 intent.getFeaturesList(),
                 intent.getBeside().isEmpty() ? null : IdBytes.id(intent.getBeside()));
     }

@@ -117,6 +117,12 @@ public final class MetadataMachine implements ReplicatedMachine<MetadataMachine.
         return index.applied();
     }
 
+    /** A change is answered when all brokers show it. */
+    @Override
+    public boolean isAwaitedOnFollowers() {
+        return true;
+    }
+
     /** Metadata entries have no payload. */
     @Override
     public @Nullable Extent payload(long term, long raftIndex) {

@@ -122,10 +122,7 @@ public final class MetadataRows {
             if (topic == null) {
                 rows.delete(Family.COORDINATOR, key(id));
             } else {
-                rows.put(
-                        Family.COORDINATOR,
-                        key(id),
-                        MetadataCodec.topicRow(topic).toByteArray());
+                rows.put(Family.COORDINATOR, key(id), MetadataCodec.topicBytes(topic));
             }
         }
         AccessStore.write(rows, before.access(), after.access());

@@ -5,7 +5,6 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.internal.v1.CommandList;
-import io.millrace.internal.v1.DeclareQueue;
 import io.millrace.internal.v1.DropQueue;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.TopicGone;
@@ -52,9 +51,7 @@ public final class SharedChanges {
     /** Creates a topic with one partition and its only queue. Both can be used at once. */
     public CompletableFuture<MetadataChange> declare(NewTopic topic, QueueEntry queue) {
         return commands.add(MetadataEntry.newBuilder()
-                .setDeclareQueue(DeclareQueue.newBuilder()
-                        .setTopic(MetadataCodec.intent(topic))
-                        .setQueue(QueueCodec.row(queue)))
+                .setDeclareQueue(MetadataCodec.declare(topic, queue))
                 .build());
     }
 
