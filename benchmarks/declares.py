@@ -6,6 +6,7 @@ the difference to the same brokers before they had these queues. Heap is that of
 """
 import argparse
 import os
+import random
 import re
 import selectors
 import socket
@@ -16,7 +17,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 HOME = Path(__file__).resolve().parent.parent
@@ -98,19 +99,23 @@ def declare(ports: list[int], queues: int, connections: int, prefix: str) -> flo
 
 
 def free_ports(count: int) -> list[int]:
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
+    """Returns different ports below the ephemeral ones, which the system may assign to another socket of a starting broker."""
+    ports = []
+    for port in random.sample(range(20_000, 30_000), 1_000):
+        with suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            ports.append(port)
+        if len(ports) == count:
+            return ports
+    raise RuntimeError(f"{count} free ports between 20,000 and 30,000 are needed")
 
 
 class Brokers:
     """Some brokers, as processes of their own. More than one form a cluster."""
 
     def __init__(self, count: int, folder: Path, heap: str) -> None:
-        self.ports = free_ports(count)
-        internal = [free_ports(3) for _ in range(count)]
+        free = free_ports(4 * count)
+        self.ports = free[:count]
+        internal = [free[count + 3 * i : count + 3 * i + 3] for i in range(count)]
         seeds = ",".join(f"127.0.0.1:{ports[0]}" for ports in internal)
         self.processes: list[subprocess.Popen[bytes]] = []
         self.ready = [folder / f"ready-{i}" for i in range(count)]
@@ -130,7 +135,9 @@ class Brokers:
         deadline = time.monotonic() + 180
         while not all(path.exists() for path in self.ready):
             if time.monotonic() > deadline or any(process.poll() is not None for process in self.processes):
-                raise RuntimeError(f"a broker does not start: see {self.ready[0].parent}")
+                logs = sorted(self.ready[0].parent.glob("log-*.txt"))
+                ends = "\n".join(f"{log.name}:\n{log.read_text('utf-8', 'replace')[-2_000:]}" for log in logs)
+                raise RuntimeError(f"a broker does not start. The ends of the logs:\n{ends}")
             time.sleep(0.2)
 
     def heap(self) -> float:
