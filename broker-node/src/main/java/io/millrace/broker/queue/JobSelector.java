@@ -72,7 +72,7 @@ record JobSelector(LiveQueue queue, KnownRecords known, FeedLog log, RecordSourc
             LogRecord record = records.get(job.offset());
             if (record != null && (worker == null || left <= 0 || worker.wanted() == 0)) {
                 worker = queue.next();
-                left = share;
+                left = worker == null ? 0 : Math.max(share, worker.deliverySize(queue.nanos()));
             }
             left--;
             if (record == null) {

@@ -18,6 +18,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -256,7 +257,11 @@ final class LiveQueue {
 
     void settle(Worker worker, List<Settling> wanted, Consumer<List<Settled>> answer) {
         Map<Integer, List<Integer>> byPartition = new LinkedHashMap<>();
+        long now = thread.nanos();
         for (int i = 0; i < wanted.size(); i++) {
+            if (wanted.get(i).kind() == Kind.ACK) {
+                worker.acked(wanted.get(i).to() - wanted.get(i).offset(), now);
+            }
             byPartition
                     .computeIfAbsent(wanted.get(i).partition(), any -> new ArrayList<>())
                     .add(i);

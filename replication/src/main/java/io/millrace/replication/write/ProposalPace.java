@@ -14,12 +14,15 @@ package io.millrace.replication.write;
  * records, would take an entry of its own, and the next burst would wait behind it.
  *
  * <p>If little has arrived while a large burst was in flight, its clients were waiting for their answers. Then the next
- * entry waits twice as long, so that a slow client does not split its burst.
+ * entry waits four times as long, so that a slow client does not split its burst.
  */
 final class ProposalPace {
     private static final int MOST = 8;
     private static final int SHARE = 2;
     private static final int WEIGHT = 8;
+
+    /** The wait for a burst whose clients were waiting, in durations of an entry. */
+    private static final int AWAITED_ENTRIES = 4;
 
     /** Clients wait for a burst if less than this fraction of its size has arrived while it was in flight. */
     private static final int QUIET = 4;
@@ -57,7 +60,7 @@ final class ProposalPace {
         entryNanos += (tookNanos - entryNanos) / WEIGHT;
         expectedBytes = payloadBytes < BURST_BYTES ? Long.MAX_VALUE : queuedBytes + payloadBytes * 7 / 8;
         boolean isAwaited = payloadBytes >= LARGE_BURST_BYTES && queuedBytes < payloadBytes / QUIET;
-        long patience = isAwaited ? SHARE * entryNanos : entryNanos;
+        long patience = isAwaited ? AWAITED_ENTRIES * entryNanos : entryNanos;
         burstDueNanos = nowNanos + Math.min(MOST * leastNanos, patience);
     }
 

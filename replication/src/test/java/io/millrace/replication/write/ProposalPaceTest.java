@@ -43,8 +43,10 @@ class ProposalPaceTest {
         pace.calm();
 
         assertThat(pace.expectedBytes()).isEqualTo(175_500);
-        assertThat(pace.leftNanos(1_000)).as("twice the duration of an entry").isEqualTo(6);
-        assertThat(pace.leftNanos(1_006)).as("if it does not arrive").isZero();
+        assertThat(pace.leftNanos(1_000))
+                .as("four times the duration of an entry")
+                .isEqualTo(12);
+        assertThat(pace.leftNanos(1_012)).as("if it does not arrive").isZero();
     }
 
     @Test

@@ -11,6 +11,7 @@ public final class Worker {
     private static final long MOST_BYTES = 64 << 20;
 
     private final UUID session;
+    private final AckRate ackRate = new AckRate();
     private WorkerLine line;
     private long messages;
     private long bytes;
@@ -159,6 +160,15 @@ public final class Worker {
             bytes += size;
         }
         arrived(1);
+    }
+
+    public void acked(long count, long nowNanos) {
+        ackRate.acked(count, nowNanos);
+    }
+
+    /** Returns the number of messages that the worker gets in its turn, if that exceeds its share: see {@link AckRate}. */
+    public int deliverySize(long nowNanos) {
+        return ackRate.deliverySize(nowNanos);
     }
 
     public void pinged(long number) {
