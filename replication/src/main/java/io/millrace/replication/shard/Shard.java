@@ -57,6 +57,7 @@ import io.millrace.storage.clean.DeadBytes;
 import io.millrace.storage.clean.DeadFileCleaner;
 import io.millrace.time.Time;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -342,6 +343,19 @@ public final class Shard implements AutoCloseable {
         return propose(
                 command instanceof TrimPartition trim ? starts.part(trim, Expiry.EXTENTS_AT_ONCE) : command,
                 deadlineNanos);
+    }
+
+    /** Executes commands in their order, without splitting them, in one entry if they fit. */
+    public List<CompletableFuture<CommandResult>> executeTogether(List<ShardCommand> commands, long deadlineNanos) {
+        List<CompletableFuture<CommandResult>> results = new ArrayList<>(commands.size());
+        Runnable proposals = () -> commands.forEach(command -> results.add(propose(command, deadlineNanos)));
+        ShardWriter started = writer;
+        if (started == null) {
+            proposals.run();
+        } else {
+            started.together(proposals);
+        }
+        return results;
     }
 
     /**

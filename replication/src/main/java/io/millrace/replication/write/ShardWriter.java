@@ -145,6 +145,11 @@ public final class ShardWriter {
         }
     }
 
+    /** Runs a task that submits requests, which then share an entry if they fit. The task must not block. */
+    public void together(Runnable submissions) {
+        queue.together(submissions);
+    }
+
     /** Wakes the writer after a change of something that it may wait for. */
     public void poke() {
         queue.poke();

@@ -78,6 +78,16 @@ final class WriteQueue {
         }
     }
 
+    /** Runs a task that offers requests. The writer takes none of them before the task has ended. */
+    void together(Runnable offers) {
+        lock.lock();
+        try {
+            offers.run();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private static Fault overloaded(WriteRequest request, String limit, long most, long actual) {
         return Fault.of(
                 ErrorCode.OVERLOADED,

@@ -41,6 +41,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -113,6 +114,25 @@ class ShardWriterTest {
                     .extracting(Appended::baseOffset)
                     .containsExactly(0L, 1L, 1L, 2L);
             assertThat(rig.values(P0)).containsExactly("a", "c", "e");
+        }
+    }
+
+    @Test
+    void commandsThatAreExecutedTogetherShareAnEntry() {
+        HeldLog[] log = new HeldLog[1];
+        try (ShardRig rig = held(config(4 << 20, 2, 1 << 20, 1_000), log, new LocalReplicatedLog<?>[1])) {
+            log[0].open();
+            List<ShardCommand> commands = IntStream.range(0, 500)
+                    .<ShardCommand>mapToObj(number -> new ShardCommand.CreatePartitions(
+                            List.of(new ShardCommand.NewPartition(new PartitionId(new UUID(7, 7), number), 0, 0))))
+                    .toList();
+
+            assertThat(rig.shard.executeTogether(commands, rig.soon()))
+                    .hasSize(500)
+                    .allSatisfy(result -> assertThat(get(result)).isInstanceOf(CommandResult.PartitionsCreated.class));
+            assertThat(log[0].proposals())
+                    .as("with the entry of the first partitions")
+                    .hasSize(2);
         }
     }
 

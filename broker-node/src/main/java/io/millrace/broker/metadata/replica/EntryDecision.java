@@ -84,14 +84,9 @@ final class EntryDecision {
      */
     static @Nullable Fault fault(ClusterImage image, MetadataEntry entry) {
         Fault misunderstood = misunderstood(entry);
-        return misunderstood == null ? commandFault(image, entry) : misunderstood;
-    }
-
-    /** Does the same for a command of an entry that this build understands. */
-    static @Nullable Fault commandFault(ClusterImage image, MetadataEntry entry) {
-        String excess = EntryCheck.excess(entry);
-        if (excess != null) {
-            return invalid(excess);
+        Fault fault = misunderstood == null ? excess(entry) : misunderstood;
+        if (fault != null) {
+            return fault;
         }
         try {
             var unused = change(image, entry);
@@ -99,6 +94,15 @@ final class EntryDecision {
         } catch (RuntimeException e) {
             return invalid(e);
         }
+    }
+
+    /**
+     * Returns why a command is too large to be proposed; null: it is not. The commands of a list get no trial run, which
+     * would cost as much as applying them. Every replica refuses an invalid one in the same way.
+     */
+    static @Nullable Fault excess(MetadataEntry command) {
+        String why = EntryCheck.excess(command);
+        return why == null ? null : invalid(why);
     }
 
     /** Returns why this build cannot apply all of an entry; null: it can. */

@@ -123,7 +123,7 @@ public final class MetadataReplica implements AutoCloseable {
                     wanted.stream().map(command -> submit(command.toBuilder())).toList();
         } else {
             requireLeading();
-            submitted = commands.addAll(wanted, command -> EntryDecision.commandFault(image, command));
+            submitted = commands.addAll(wanted, EntryDecision::excess);
         }
         long version = 0;
         List<Optional<Fault>> refusals = new ArrayList<>();

@@ -47,7 +47,7 @@ public final class LedTopics {
     /** Topics that follow at least this number of others wait for more, since an entry costs much more than a command. */
     private static final int MANY = 16;
 
-    private static final long GATHER_MILLIS = 250;
+    private static final long GATHER_MILLIS = 400;
 
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final long PAUSE_MILLIS = 1_000;
@@ -181,24 +181,21 @@ public final class LedTopics {
         if (topics.isEmpty()) {
             return CompletableFuture.completedFuture(true);
         }
-        long deadline = nanos.getAsLong() + TIMEOUT_NANOS;
-        CompletableFuture<CommandResult> created = shard.execute(
-                new ShardCommand.CreatePartitions(topics.stream()
-                        .map(topic -> {
-                            Topic.Link link = topic.partitions().get(0).chain().get(0);
-                            return new ShardCommand.NewPartition(
-                                    new PartitionId(topic.id(), 0), link.epochBase(), link.firstOffset());
-                        })
-                        .toList()),
-                deadline);
-        List<CompletableFuture<?>> all = new ArrayList<>(List.of(created));
+        List<ShardCommand> commands = new ArrayList<>();
+        commands.add(new ShardCommand.CreatePartitions(topics.stream()
+                .map(topic -> {
+                    Topic.Link link = topic.partitions().get(0).chain().get(0);
+                    return new ShardCommand.NewPartition(
+                            new PartitionId(topic.id(), 0), link.epochBase(), link.firstOffset());
+                })
+                .toList()));
         for (Topic topic : topics) {
             for (QueueEntry queue : topic.queues().values()) {
-                all.add(shard.execute(
-                        new OnQueue(topic.id(), 0, queue.id(), new QueueChange.Attach(queue.atStart())), deadline));
+                commands.add(new OnQueue(topic.id(), 0, queue.id(), new QueueChange.Attach(queue.atStart())));
             }
         }
-        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
+        return CompletableFuture.allOf(shard.executeTogether(commands, nanos.getAsLong() + TIMEOUT_NANOS)
+                .toArray(CompletableFuture[]::new));
     }
 
     private void created(Shard shard, List<Topic> topics) {
