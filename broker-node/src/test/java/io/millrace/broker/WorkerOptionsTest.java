@@ -22,12 +22,13 @@ import io.millrace.v1.WorkResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bound workers, leases ahead and receipts over gRPC. The broker's time advances only when a test says so. */
+/** Bound workers, leases ahead, receipts and shares over gRPC. The broker's time advances only when a test says so. */
 final class WorkerOptionsTest {
     private static final Duration LEASE = Duration.ofSeconds(9);
 
@@ -43,8 +44,12 @@ final class WorkerOptionsTest {
                         .setTopic("t")
                         .setSettings(QueueSettings.newBuilder().setLeaseMillis(LEASE.toMillis()))
                         .build());
+        publish(10);
+    }
+
+    private void publish(int count) {
         PublishRequest.Builder records = PublishRequest.newBuilder().setTopic("t");
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < count; i++) {
             records.addRecords(PublishRecord.newBuilder().setValue(ByteString.copyFromUtf8("task")));
         }
         var unused = broker.produce().publish(records.build());
@@ -76,10 +81,16 @@ final class WorkerOptionsTest {
             return next;
         }
 
-        QueueMessage take() {
+        void credit(int messages) {
             sendOnly(WorkRequest.newBuilder()
-                    .setCredit(WorkRequest.Credit.newBuilder().setMessages(1).setBytes(1 << 20))
+                    .setCredit(WorkRequest.Credit.newBuilder()
+                            .setMessages(messages)
+                            .setBytes(1 << 20))
                     .build());
+        }
+
+        QueueMessage take() {
+            credit(1);
             WorkResponse.Deliveries deliveries =
                     next(WorkResponse::hasDeliveries).getDeliveries();
             assertThat(deliveries.getMessagesCount()).isOne();
@@ -185,6 +196,33 @@ final class WorkerOptionsTest {
                 assertThat(first.failure().getStatus().getCode()).isEqualTo(Status.Code.CANCELLED);
                 assertReturned(0);
             }
+        }
+    }
+
+    @Test
+    void aFastWorkerGetsMoreThanItsShare() {
+        try (Stream fast = new Stream(hello());
+                Stream slow = new Stream(hello())) {
+            for (int i = 0; i < 10; i++) {
+                fast.ack(0, fast.take());
+                fast.next(WorkResponse::hasReceipt);
+                fast.next(WorkResponse::hasSettled);
+            }
+            publish(1);
+            slow.take(); // the next turn is that of the fast worker
+            time.advance(Duration.ofMillis(100));
+            for (Stream worker : List.of(fast, slow)) {
+                worker.credit(100);
+                worker.ack(5, QueueMessage.newBuilder().setAttempt(1).build()); // its refusal follows the credit
+                worker.next(WorkResponse::hasSettled);
+            }
+
+            publish(6);
+
+            assertThat(fast.next(WorkResponse::hasDeliveries).getDeliveries().getMessagesCount())
+                    .isEqualTo(5);
+            assertThat(slow.next(WorkResponse::hasDeliveries).getDeliveries().getMessagesCount())
+                    .isOne();
         }
     }
 

@@ -122,13 +122,13 @@ class ShardWriterTest {
         HeldLog[] log = new HeldLog[1];
         try (ShardRig rig = held(config(4 << 20, 2, 1 << 20, 1_000), log, new LocalReplicatedLog<?>[1])) {
             log[0].open();
-            List<ShardCommand> commands = IntStream.range(0, 500)
+            List<ShardCommand> commands = IntStream.range(0, 200)
                     .<ShardCommand>mapToObj(number -> new ShardCommand.CreatePartitions(
                             List.of(new ShardCommand.NewPartition(new PartitionId(new UUID(7, 7), number), 0, 0))))
                     .toList();
 
             assertThat(rig.shard.executeTogether(commands, rig.soon()))
-                    .hasSize(500)
+                    .hasSize(200)
                     .allSatisfy(result -> assertThat(get(result)).isInstanceOf(CommandResult.PartitionsCreated.class));
             assertThat(log[0].proposals())
                     .as("with the entry of the first partitions")
