@@ -2,7 +2,6 @@ package io.millrace.broker.member;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.MissingListeners;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;

@@ -130,7 +130,7 @@ public record BrokerEntry(
         };
     }
 
-    BrokerEntry withState(State next) {
+    public BrokerEntry withState(State next) {
         return new BrokerEntry(id, rack, listeners, incarnation, next, former, certificatesSinceMillis);
     }
 

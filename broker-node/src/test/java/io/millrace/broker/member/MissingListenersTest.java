@@ -1,7 +1,8 @@
-package io.millrace.broker.metadata.image;
+package io.millrace.broker.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.metadata.image.BrokerEntry;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,5 +1,6 @@
-package io.millrace.broker.metadata.image;
+package io.millrace.broker.member;
 
+import io.millrace.broker.metadata.image.BrokerEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
