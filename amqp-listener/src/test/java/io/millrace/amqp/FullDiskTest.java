@@ -22,6 +22,33 @@ final class FullDiskTest {
     private Path directory;
 
     @Test
+    void aPublisherThatWaitsForItsConfirmIsTold() throws Exception {
+        AtomicLong usable = new AtomicLong(Long.MAX_VALUE);
+        BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+        try (AmqpBroker broker = AmqpBroker.start(directory, usable::get);
+                Connection publisher = broker.clients().newConnection()) {
+            publisher.addBlockedListener(reason -> seen.add("blocked"), () -> seen.add("unblocked"));
+            Channel channel = publisher.createChannel();
+            channel.queueDeclare("q", true, false, false, null);
+            channel.confirmSelect();
+            channel.addConfirmListener(
+                    (number, multiple) -> seen.add("stored"), (number, multiple) -> seen.add("nack"));
+
+            usable.set(0);
+            String answer;
+            do { // until the broker has checked the disk
+                channel.basicPublish("", "q", null, new byte[1]);
+                answer = seen.poll(SECONDS, TimeUnit.SECONDS);
+            } while ("stored".equals(answer));
+            usable.set(Long.MAX_VALUE);
+
+            assertThat(answer).isEqualTo("blocked");
+            await().atMost(Duration.ofSeconds(SECONDS)).until(() -> seen.size() == 2);
+            assertThat(seen).containsExactlyInAnyOrder("stored", "unblocked");
+        }
+    }
+
+    @Test
     void publishersAreToldAndWait() throws Exception {
         AtomicLong usable = new AtomicLong(Long.MAX_VALUE);
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();

@@ -169,7 +169,7 @@ public final class AmqpQueues {
         RemoteQueues.Status status = ways.status(queue);
         return new Figures(
                 queue.name(),
-                Math.max(0, status.pending() - status.leased()),
+                queue.declared().kept(Math.max(0, status.pending() - status.leased())),
                 // The leader may not know this broker's newest consumers yet.
                 Math.max(status.consumers(), consumers.of(queue.entry().id())));
     }
@@ -204,9 +204,9 @@ public final class AmqpQueues {
         return figures.messages();
     }
 
-    /** Deletes the exclusive queues of a connection that has ended. */
-    public void ended(UUID connection) {
-        exclusive.ended(connection);
+    /** Deletes the exclusive queues of a connection that has ended. The future does not fail. */
+    public CompletableFuture<?> ended(UUID connection) {
+        return exclusive.ended(connection);
     }
 
     /**
@@ -229,13 +229,19 @@ public final class AmqpQueues {
         return turns.containsKey(queue.qualifiedName());
     }
 
+    /** Begins {@link #deleteIf}. */
+    void deleteLater(AmqpQueue queue, Predicate<AmqpQueue> isStillWanted) {
+        var unused = deleteIf(queue, isStillWanted);
+    }
+
     /**
      * Deletes a queue if it is still the same one, and a condition holds.
      *
      * @param isStillWanted gets the queue's current metadata, and may block
+     * @return completes when the attempt has ended; a failure is logged
      */
-    void deleteLater(AmqpQueue queue, Predicate<AmqpQueue> isStillWanted) {
-        later(
+    CompletableFuture<?> deleteIf(AmqpQueue queue, Predicate<AmqpQueue> isStillWanted) {
+        return later(
                 queue,
                 "deleted",
                 now -> run(() -> isStillWanted.test(now))
@@ -249,7 +255,7 @@ public final class AmqpQueues {
      * @param change gets the queue's current metadata, and may block
      */
     void changeLater(AmqpQueue queue, Consumer<AmqpQueue> change) {
-        later(
+        var unused = later(
                 queue,
                 "updated",
                 now -> run(() -> {
@@ -258,8 +264,9 @@ public final class AmqpQueues {
                 }));
     }
 
-    private void later(AmqpQueue queue, String what, Function<AmqpQueue, CompletableFuture<Boolean>> change) {
-        var unused = inTurn(queue.qualifiedName(), () -> {
+    private CompletableFuture<?> later(
+            AmqpQueue queue, String what, Function<AmqpQueue, CompletableFuture<Boolean>> change) {
+        return inTurn(queue.qualifiedName(), () -> {
                     AmqpQueue now = find(queue.qualifiedName());
                     return now != null && now.entry().id().equals(queue.entry().id())
                             ? change.apply(now)
@@ -293,11 +300,15 @@ public final class AmqpQueues {
 
     /** Starts a session that does not count as a consumer. */
     public QueueWorker read(AmqpQueue queue, EventLoop loop, QueueWorker.Client client) {
-        return session(queue, true, loop, client, () -> {});
+        return session(queue, true, loop, client, () -> CompletableFuture.completedFuture(true));
     }
 
     private QueueWorker session(
-            AmqpQueue queue, boolean isPolling, EventLoop loop, QueueWorker.Client client, Runnable onLeft) {
+            AmqpQueue queue,
+            boolean isPolling,
+            EventLoop loop,
+            QueueWorker.Client client,
+            Supplier<CompletableFuture<?>> onLeft) {
         try {
             return new QueueWorker(queue, ways.workers(queue, isPolling), loop, client, onLeft);
         } catch (FaultException e) {
@@ -305,10 +316,14 @@ public final class AmqpQueues {
         }
     }
 
-    /** Notes the end of a consumer. Its session lasts until the client has settled its messages. */
-    public void left(AmqpQueue queue) {
+    /**
+     * Notes the end of a consumer. Its session lasts until the client has settled its messages.
+     *
+     * @return completes when an auto-delete queue without other consumers is deleted
+     */
+    public CompletableFuture<?> left(AmqpQueue queue) {
         consumers.remove(queue);
-        autoDeletes.left(queue);
+        return autoDeletes.left(queue);
     }
 
     /** Returns why a queue delivers nothing at the moment. */

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -53,10 +54,10 @@ final class AutoDeletes {
     }
 
     /** Deletes a queue if the consumer that has ended at this broker was its last one. */
-    void left(AmqpQueue queue) {
-        if (queue.isAutoDelete() && !hasConsumersHere(queue)) {
-            queues.deleteLater(queue, this::isSpent);
-        }
+    CompletableFuture<?> left(AmqpQueue queue) {
+        return queue.isAutoDelete() && !hasConsumersHere(queue)
+                ? queues.deleteIf(queue, this::isSpent)
+                : CompletableFuture.completedFuture(false);
     }
 
     /** Keeps a queue without consumers until it has had another one, since a client has declared it again. Blocks. */

@@ -49,6 +49,8 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
     private static final String OVERFLOW = "x-overflow";
     private static final String REJECT = "reject-publish";
     private static final String EXPIRES = "x-expires";
+    private static final String STRATEGY = "x-dead-letter-strategy";
+    private static final String SINGLE_ACTIVE = "x-single-active-consumer";
     private static final String KEEP = "x-millrace-keep-millis";
     private static final String DEAD_LETTER_EXCHANGE = "x-dead-letter-exchange";
     private static final String DEAD_LETTER_KEY = "x-dead-letter-routing-key";
@@ -59,33 +61,32 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
     /** The numbers whose minimum is not 0. */
     private static final Map<String, Integer> MINIMUM = Map.of(EXPIRES, 1, KEEP, 1_000);
 
-    /** Arguments with one permitted set of values, which need nothing from the broker. */
+    /** Arguments with a fixed set of values. The first value is the default. */
     private static final Map<String, List<String>> CHOICES = Map.of(
             TYPE,
             List.of("classic", "quorum"),
             OVERFLOW,
             List.of("drop-head", REJECT),
-            "x-dead-letter-strategy",
+            STRATEGY,
             List.of("at-most-once", "at-least-once"));
 
     private static final Set<String> NAMES = Set.of(DEAD_LETTER_EXCHANGE, DEAD_LETTER_KEY);
 
-    /** Arguments of RabbitMQ that would change what happens to messages, and that are not served. */
-    private static final Set<String> NOT_SERVED = Set.of("x-single-active-consumer");
+    /** Values that are valid in RabbitMQ, and that Millrace does not support. */
+    private static final Map<String, String> UNSUPPORTED = Map.of(TYPE, "stream", OVERFLOW, "reject-publish-dlx");
 
     /**
      * Creates the declaration of a client.
      *
-     * @throws AmqpException if an argument is invalid or not served
+     * @throws AmqpException if an argument is invalid or not supported
      */
     static Declaration of(
             boolean durable, boolean exclusive, boolean autoDelete, Map<String, @Nullable Object> arguments) {
         SortedMap<String, String> known = new TreeMap<>();
         arguments.forEach((name, value) -> {
-            if (NOT_SERVED.contains(name)) {
-                throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "the argument " + name + " is not served");
-            }
-            if (NUMBERS.contains(name)) {
+            if (name.equals(SINGLE_ACTIVE)) {
+                checkSingleActive(value);
+            } else if (NUMBERS.contains(name)) {
                 known.put(name, number(name, value));
             } else if (CHOICES.containsKey(name)) {
                 known.put(name, choice(name, value));
@@ -94,14 +95,22 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
             }
         });
         if (("longstr:" + REJECT).equals(known.get(OVERFLOW)) && known.containsKey(MAX_BYTES)) {
-            throw new AmqpException(
-                    ReplyCode.NOT_IMPLEMENTED,
-                    "the arguments x-overflow = reject-publish and " + MAX_BYTES + " are not served together");
+            throw AmqpException.unsupported(OVERFLOW + " = " + REJECT + " with " + MAX_BYTES, "use " + MAX_LENGTH);
         }
         if (known.containsKey(DEAD_LETTER_KEY) && !known.containsKey(DEAD_LETTER_EXCHANGE)) {
             throw invalid(DEAD_LETTER_KEY, "needs " + DEAD_LETTER_EXCHANGE);
         }
         return new Declaration(durable, exclusive, autoDelete, known);
+    }
+
+    private static void checkSingleActive(@Nullable Object value) {
+        if (!(value instanceof Boolean isWanted)) {
+            throw invalid(SINGLE_ACTIVE, "is not a boolean");
+        }
+        if (isWanted) {
+            throw AmqpException.unsupported(
+                    "single active consumer (" + SINGLE_ACTIVE + ")", "use an exclusive consumer");
+        }
     }
 
     private static String number(String name, @Nullable Object value) {
@@ -127,11 +136,14 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
     }
 
     private static String choice(String name, @Nullable Object value) {
-        if (value instanceof String text
-                && CHOICES.getOrDefault(name, List.of()).contains(text)) {
+        List<String> choices = CHOICES.getOrDefault(name, List.of());
+        if (value instanceof String text && choices.contains(text)) {
             return "longstr:" + text;
         }
-        throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "the argument " + name + " = " + value + " is not served");
+        if (value instanceof String text && text.equals(UNSUPPORTED.get(name))) {
+            throw AmqpException.unsupported(name + " = " + text, "use " + String.join(" or ", choices));
+        }
+        throw invalid(name, "must be " + String.join(" or ", choices));
     }
 
     private static AmqpException invalid(String name, String why) {
@@ -235,6 +247,11 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
         return value(MAX_LENGTH);
     }
 
+    /** Returns how many of some ready messages the length limit leaves. The leader drops the rest a moment later. */
+    long kept(long ready) {
+        return refusesSurplus() || maxLength() < 0 ? ready : Math.min(ready, maxLength());
+    }
+
     /** Returns the value of a number; -1: it is not set. */
     private long value(String name) {
         String argument = arguments.get(name);
@@ -266,6 +283,11 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
     /** Whether a message that returns to the queue counts as a failed delivery. */
     boolean countsReturns() {
         return arguments.containsKey(DELIVERY_LIMIT) || isQuorum();
+    }
+
+    /** Whether dead letters stay in the queue until another queue has taken them. The conditions are RabbitMQ's. */
+    boolean keepsDeadLetters() {
+        return isQuorum() && "at-least-once".equals(text(STRATEGY)) && REJECT.equals(text(OVERFLOW));
     }
 
     /** Whether consumers see how often a message has returned to the queue. */
@@ -300,7 +322,18 @@ record Declaration(boolean durable, boolean exclusive, boolean autoDelete, Sorte
         }
         SortedMap<String, String> all = new TreeMap<>(arguments);
         all.putAll(later.arguments);
-        all.keySet().forEach(name -> check.compareArgument(name, later.arguments.get(name), arguments.get(name)));
+        for (String name : all.keySet()) {
+            if (!isDefault(name) || !later.isDefault(name)) {
+                check.compareArgument(name, later.arguments.get(name), arguments.get(name));
+            }
+        }
+    }
+
+    /** Whether an argument is absent, or states its default value. */
+    private boolean isDefault(String name) {
+        String value = text(name);
+        List<String> choices = CHOICES.get(name);
+        return value == null || (choices != null && value.equals(choices.get(0)));
     }
 
     static AmqpException locked(QualifiedName queue) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -82,14 +83,17 @@ final class ExclusiveQueues {
     }
 
     /** Deletes the queues of a connection that has ended. */
-    void ended(UUID connection) {
+    CompletableFuture<?> ended(UUID connection) {
         String owner = owner(connection);
-        if (owners.remove(owner)) {
-            List<Topic> topics = partitions.image().topics().withQueues().stream()
-                    .filter(topic -> owner(topic).equals(owner))
-                    .toList();
-            AmqpQueue.of(topics).forEach(queue -> queues.deleteLater(queue, now -> true));
+        if (!owners.remove(owner)) {
+            return CompletableFuture.completedFuture(false);
         }
+        List<Topic> topics = partitions.image().topics().withQueues().stream()
+                .filter(topic -> owner(topic).equals(owner))
+                .toList();
+        return CompletableFuture.allOf(AmqpQueue.of(topics).stream()
+                .map(queue -> queues.deleteIf(queue, now -> true))
+                .toArray(CompletableFuture[]::new));
     }
 
     /** Whether a queue is exclusive to a connection that has ended, or whose broker is unreachable. */

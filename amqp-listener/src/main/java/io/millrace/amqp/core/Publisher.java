@@ -171,6 +171,11 @@ public final class Publisher {
         return full.areAny();
     }
 
+    /** Sets the listener, which any thread calls after {@link #isBlocked} has become true. */
+    public void onBlocked(Runnable listener) {
+        full.listen(listener);
+    }
+
     /**
      * Has the leaders look for messages with an expiration. A queue without limits and consumers is idle otherwise. To be
      * called several times a second.

@@ -15,9 +15,11 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +38,8 @@ public final class QueueWorker {
     private final EventLoop loop;
     private final Client client;
     private final LedSession session;
-    private final Runnable onLeft;
+    private final Supplier<CompletableFuture<?>> onLeft;
+    private final CompletableFuture<Boolean> left = new CompletableFuture<>();
 
     /** The number of requests to settle messages that have no answer yet, or are to be repeated. */
     private int unanswered;
@@ -85,10 +88,11 @@ public final class QueueWorker {
     public record Extension(boolean isComplete, Set<Held> lost) {}
 
     /**
-     * @param onLeft called when the session has ended
+     * @param onLeft called when the session has ended; returns the end of the effects
      * @throws io.millrace.error.FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY
      */
-    QueueWorker(AmqpQueue queue, LedSession.Way way, EventLoop loop, Client client, Runnable onLeft) {
+    QueueWorker(
+            AmqpQueue queue, LedSession.Way way, EventLoop loop, Client client, Supplier<CompletableFuture<?>> onLeft) {
         this.onLeft = onLeft;
         this.queue = queue;
         this.loop = loop;
@@ -171,6 +175,11 @@ public final class QueueWorker {
         leaveIfDone();
     }
 
+    /** Completes, on any thread, when the session has ended after {@link #leave}, and that has had its effects. */
+    public CompletableFuture<?> left() {
+        return left;
+    }
+
     private void stopWaiting() {
         if (drainTimeout != null) {
             drainTimeout.cancel(false);
@@ -183,7 +192,7 @@ public final class QueueWorker {
         if (isLeaving && unanswered == 0 && drainTimeout == null) {
             isLeaving = false;
             session.left();
-            onLeft.run();
+            var unused = onLeft.get().whenComplete((done, failure) -> left.complete(true));
         }
     }
 

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 
 /** The server for AMQP clients. A fixed number of threads serves all connections. */
 public final class AmqpServer implements AutoCloseable {
@@ -53,6 +54,7 @@ public final class AmqpServer implements AutoCloseable {
                         channel.pipeline().addLast(decoder, new Connection(services, decoder, channel, lateAcks));
                     }
                 });
+        services.publisher().onBlocked(() -> each(Connection::diskFull));
     }
 
     /**
@@ -106,15 +108,18 @@ public final class AmqpServer implements AutoCloseable {
     @Override
     public void close() {
         servers.forEach(server -> server.close().awaitUninterruptibly());
-        connections.forEach(channel -> channel.eventLoop().execute(() -> stop(channel)));
+        each(Connection::stop);
         connections.newCloseFuture().awaitUninterruptibly(1, TimeUnit.SECONDS); // clients answer, and disconnect
         connections.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
     }
 
-    private static void stop(Channel channel) {
-        Connection connection = channel.pipeline().get(Connection.class);
-        if (connection != null) {
-            connection.stop();
-        }
+    /** Runs a task for each connection, on its event loop. */
+    private void each(Consumer<Connection> task) {
+        connections.forEach(channel -> channel.eventLoop().execute(() -> {
+            Connection connection = channel.pipeline().get(Connection.class);
+            if (connection != null) {
+                task.accept(connection);
+            }
+        }));
     }
 }

@@ -121,6 +121,11 @@ final class ClientChannel {
         return settled;
     }
 
+    /** Whether a message of the client waits for memory, or to be stored. */
+    boolean hasWaitingMessages() {
+        return publishes.hasWaitingMessages();
+    }
+
     /** Passes on the acks that have arrived. */
     void flush() {
         messages.flush();
@@ -150,15 +155,15 @@ final class ClientChannel {
         connection.send(number, ServerMethod.channelClose(why.code(), why.text(), method));
     }
 
-    /** Gives back what the client has not acked. Completes when that is stored. */
+    /** Gives back what the client has not acked. Completes when that is stored, and auto-delete queues are deleted. */
     CompletableFuture<Void> end() {
         CompletableFuture<Void> begun = end;
         if (begun == null) {
             publishes.end();
-            subscriptions.end();
+            CompletableFuture<Void> autoDeleted = subscriptions.end();
             gets.end();
             messages.end();
-            begun = settled();
+            begun = CompletableFuture.allOf(settled(), autoDeleted);
             end = begun;
         }
         return begun;

@@ -95,6 +95,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
         return caller;
     }
 
+    /** Returns the name with which the client has logged in. */
+    String user() {
+        return caller.user().isEmpty() ? "guest" : caller.user();
+    }
+
     /** Returns the exchanges of the client's virtual host. */
     AmqpExchanges exchanges() {
         return services.exchanges().of(caller.namespace());
@@ -204,6 +209,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Blocks the connection if the full disk affects a message that it has published already. */
+    void diskFull() {
+        if (channels.values().stream().anyMatch(ClientChannel::hasWaitingMessages)) {
+            holdWhileBlocked();
+        }
+    }
+
     private void lookLater() {
         var unused = loop().schedule(this::lookForSpace, BLOCKED_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -232,7 +244,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             });
             release();
             if (!socket.isActive()) {
-                services.queues().ended(id); // the client has gone while its exclusive queue was created
+                var ignored = services.queues().ended(id); // the client has gone while its exclusive queue was created
             }
         }));
     }
@@ -265,7 +277,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     /** Sends the protocol's reply to a method that has failed. */
     void failed(int channel, int method, AmqpException why) {
         ClientChannel failed = channels.get(channel);
-        if (failed == null || why.code().closesConnection()) {
+        if (failed == null || why.closesConnection()) {
             fail(why, method);
         } else {
             LOG.info("Channel {} of {} is closed: {}", channel, this, why.text());
@@ -385,13 +397,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Answers when all that the client has published and settled is stored. */
+    /** Answers when all that the client has published and settled is stored, and its temporary queues are deleted. */
     private void closedByClient() {
         CompletableFuture<?>[] ends =
                 channels().stream().map(ClientChannel::end).toArray(CompletableFuture[]::new);
-        await(0, 0, "", CompletableFuture.allOf(ends), done -> {
+        CompletableFuture<?> ended = CompletableFuture.allOf(ends)
+                .thenCompose(stored -> services.queues().ended(id));
+        await(0, 0, "", ended, done -> {
             isClosing = true;
-            services.queues().ended(id);
             send(0, ServerMethod.connectionCloseOk());
             // The client disconnects when it has the reply. It could take an end that comes with the reply for an
             // error.
@@ -462,7 +475,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             loginWatch.cancel(false);
         }
         endChannels();
-        services.queues().ended(id);
+        var unused = services.queues().ended(id);
     }
 
     @Override

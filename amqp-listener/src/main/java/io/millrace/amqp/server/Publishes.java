@@ -46,6 +46,9 @@ final class Publishes {
     /** The messages that wait for a commit; null: the channel has no transactions. */
     private @Nullable List<Routed> uncommitted;
 
+    /** The number of messages that wait for memory, or to be stored. */
+    private int waiting;
+
     private boolean isEnded;
 
     Publishes(Connection connection, int channel, Outstanding outstanding) {
@@ -97,6 +100,10 @@ final class Publishes {
         return uncommitted != null;
     }
 
+    boolean hasWaitingMessages() {
+        return waiting > 0;
+    }
+
     boolean isArriving() {
         return assembly.isBegun();
     }
@@ -112,11 +119,14 @@ final class Publishes {
     void header(Frame.OfHeader header) {
         assembly.header(header.bodySize(), header.properties(), services.maxBodyBytes());
         connection.memory().check(header.bodySize());
+        connection.holdWhileBlocked();
         connection.hold();
+        waiting++;
         connection.memory().claim(header.bodySize(), onClaim);
     }
 
     private void claimed(BodyMemory.Claim memory) {
+        waiting--;
         if (isEnded) {
             memory.close();
         } else {
@@ -199,6 +209,7 @@ final class Publishes {
             return;
         }
         outstanding.add(1);
+        waiting++;
         connection.holdWhileBlocked();
         Publish method = content.method();
         services.publisher()
@@ -232,6 +243,7 @@ final class Publishes {
 
         @Override
         public void run() {
+            waiting--;
             held.close();
             stored.accept(fault);
             outstanding.done(1);
@@ -272,11 +284,17 @@ final class Publishes {
         return all;
     }
 
-    private static Properties properties(ContentAssembly.Content content) {
+    private Properties properties(ContentAssembly.Content content) {
         Properties read = Properties.read(content.properties());
         String expiration = read.expiration();
         if (expiration != null && !expiration.matches("[0-9]{1,18}")) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid expiration '" + expiration + "'");
+        }
+        String claimed = read.userId();
+        if (claimed != null && !claimed.equals(connection.user())) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "user_id property set to '" + claimed + "' but authenticated user was '" + connection.user() + "'");
         }
         return read;
     }

@@ -20,12 +20,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The consumers of a channel. */
 final class Subscriptions implements QueueWorker.Client {
     private static final int MOST_CONSUMERS = 1_000;
-    private static final Set<String> NOT_SERVED = Set.of("x-priority", "x-stream-offset");
+    private static final String PRIORITY = "x-priority";
+    private static final String STREAM_OFFSET = "x-stream-offset";
+    private static final String DIRECT_REPLY_TO = "amq.rabbitmq.reply-to";
 
     /** An estimate of the size of a delivery without its properties and body. */
     private static final int FRAMING_BYTES = 192;
@@ -39,6 +43,9 @@ final class Subscriptions implements QueueWorker.Client {
 
     /** Consumers whose cancel waits for the last message. */
     private final Set<Subscription> cancelled = new HashSet<>();
+
+    /** The ends of the sessions with auto-delete queues. */
+    private final List<CompletableFuture<?>> autoDeleting = new ArrayList<>();
 
     private int prefetch;
 
@@ -112,11 +119,7 @@ final class Subscriptions implements QueueWorker.Client {
         if (byTag.size() == MOST_CONSUMERS) {
             throw new AmqpException(ReplyCode.RESOURCE_ERROR, "a channel has at most " + MOST_CONSUMERS + " consumers");
         }
-        for (String argument : method.arguments().keySet()) {
-            if (NOT_SERVED.contains(argument)) {
-                throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "the argument " + argument + " is not served");
-            }
-        }
+        checkSupported(queueName, method.arguments());
         AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(queueName), connection.id());
         QueueWorker worker = connection.services().queues().join(queue, method.exclusive(), connection.loop(), this);
         Subscription subscription = new Subscription(tag, worker, !method.noAck(), prefetch, ackWindow());
@@ -126,11 +129,32 @@ final class Subscriptions implements QueueWorker.Client {
         byTag.put(tag, subscription);
         byWorker.put(worker, subscription);
         messages.begin(subscription);
+        if (queue.isAutoDelete()) {
+            autoDeleting.removeIf(CompletableFuture::isDone);
+            autoDeleting.add(worker.left());
+        }
         if (!method.noWait()) {
             connection.send(channel, ServerMethod.consumeOk(tag));
         }
         subscription.begin();
         fill(subscription);
+    }
+
+    private static void checkSupported(String queue, Map<String, @Nullable Object> arguments) {
+        if (queue.equals(DIRECT_REPLY_TO)) {
+            throw AmqpException.unsupported(
+                    "direct reply-to (" + DIRECT_REPLY_TO + ")", "declare a reply queue, and set reply_to to its name");
+        }
+        if (arguments.containsKey(STREAM_OFFSET)) {
+            throw AmqpException.unsupported("reading a stream (" + STREAM_OFFSET + ")", "omit the argument");
+        }
+        if (!(arguments.getOrDefault(PRIORITY, 0) instanceof Number priority)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED, "invalid arg '" + PRIORITY + "': it is not a number");
+        }
+        if (priority.doubleValue() != 0) {
+            throw AmqpException.unsupported("consumer priority (" + PRIORITY + ")", "omit the argument, or pass 0");
+        }
     }
 
     /** Stops a consumer. The reply follows its last message; what the client has not acked stays with the channel. */
@@ -154,10 +178,11 @@ final class Subscriptions implements QueueWorker.Client {
     public void drained(QueueWorker worker) {
         Subscription subscription = byWorker.get(worker);
         if (subscription != null && cancelled.remove(subscription)) {
-            finish(subscription);
-            if (!subscription.isQuiet()) {
-                connection.send(channel, ServerMethod.cancelOk(subscription.tag()));
-            }
+            connection.await(channel, 0, worker.queue().name(), finish(subscription), done -> {
+                if (!subscription.isQuiet() && !isEnded) {
+                    connection.send(channel, ServerMethod.cancelOk(subscription.tag()));
+                }
+            });
             connection.release();
         } else if (subscription != null) {
             subscription.begin();
@@ -165,17 +190,22 @@ final class Subscriptions implements QueueWorker.Client {
         }
     }
 
-    /** Ends a consumer. What the client has not acked stays with the channel. */
-    private void finish(Subscription subscription) {
-        forget(subscription);
+    /**
+     * Ends a consumer. What the client has not acked stays with the channel.
+     *
+     * @return completes when an auto-delete queue without other consumers is deleted
+     */
+    private CompletableFuture<?> finish(Subscription subscription) {
+        CompletableFuture<?> deleted = forget(subscription);
         giveBackWaiting(subscription);
         messages.cancel(subscription);
+        return deleted;
     }
 
-    private void forget(Subscription subscription) {
+    private CompletableFuture<?> forget(Subscription subscription) {
         byTag.remove(subscription.tag());
         byWorker.remove(subscription.worker());
-        connection.services().queues().left(subscription.worker().queue());
+        return connection.services().queues().left(subscription.worker().queue());
     }
 
     @Override
@@ -188,7 +218,7 @@ final class Subscriptions implements QueueWorker.Client {
             drained(worker);
             return;
         }
-        finish(subscription);
+        var unused = finish(subscription);
         if (connection.handshake().takesCancels()) {
             connection.send(channel, ServerMethod.cancel(subscription.tag()));
         }
@@ -318,10 +348,14 @@ final class Subscriptions implements QueueWorker.Client {
         }
     }
 
-    void end() {
+    /** Ends all consumers. Completes when the auto-delete queues that have no others are deleted. */
+    CompletableFuture<Void> end() {
         List.copyOf(byWorker.values()).forEach(this::giveBackWaiting);
         isEnded = true;
         cancelled.clear();
-        List.copyOf(byTag.values()).forEach(this::forget);
+        for (Subscription subscription : List.copyOf(byTag.values())) {
+            var unused = forget(subscription);
+        }
+        return CompletableFuture.allOf(autoDeleting.toArray(CompletableFuture[]::new));
     }
 }

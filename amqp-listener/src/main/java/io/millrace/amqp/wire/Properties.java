@@ -12,14 +12,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param priority -1: none
  * @param expiration the time to live in milliseconds, as text
+ * @param userId the user that the publisher claims to be
  */
-public record Properties(int priority, @Nullable String expiration, Map<String, @Nullable Object> headers) {
+public record Properties(
+        int priority, @Nullable String expiration, @Nullable String userId, Map<String, @Nullable Object> headers) {
     private static final int FIRST = 15;
     private static final int HEADERS = 13;
     private static final int DELIVERY_MODE = 12;
     private static final int PRIORITY = 11;
     private static final int EXPIRATION = 8;
     private static final int TIMESTAMP = 6;
+    private static final int USER_ID = 4;
     private static final int CLUSTER_ID = 2;
 
     /**
@@ -32,6 +35,7 @@ public record Properties(int priority, @Nullable String expiration, Map<String, 
         int flags = Fields.shortInt(in);
         int priority = -1;
         String expiration = null;
+        String userId = null;
         Map<String, @Nullable Object> headers = Map.of();
         for (int bit = FIRST; bit >= CLUSTER_ID; bit--) {
             if (!has(flags, bit)) {
@@ -41,13 +45,14 @@ public record Properties(int priority, @Nullable String expiration, Map<String, 
                 case HEADERS -> headers = Fields.table(in);
                 case PRIORITY -> priority = Fields.octet(in);
                 case EXPIRATION -> expiration = Fields.shortString(in);
+                case USER_ID -> userId = Fields.shortString(in);
                 default -> skip(bit, in);
             }
         }
         if ((flags & 3) != 0 || in.isReadable()) {
             throw Fields.damaged("a content header has more than the known properties");
         }
-        return new Properties(priority, expiration, headers);
+        return new Properties(priority, expiration, userId, headers);
     }
 
     private static boolean has(int flags, int bit) {

@@ -30,7 +30,7 @@ public enum ReplyCode {
     }
 
     /** Whether an error with this code closes the connection; the others close only the channel. */
-    public boolean closesConnection() {
+    boolean closesConnection() {
         return this == CONNECTION_FORCED || number >= 500;
     }
 

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -38,8 +39,8 @@ final class QueueWorkerTest {
     private final List<String> events = new ArrayList<>();
     private final List<WorkerLine> lines = new ArrayList<>();
     private final Deque<Request> requests = new ArrayDeque<>();
-    private final QueueWorker worker =
-            new QueueWorker(queue(), new Leader(), socket.eventLoop(), new Client(), () -> {});
+    private final QueueWorker worker = new QueueWorker(
+            queue(), new Leader(), socket.eventLoop(), new Client(), () -> CompletableFuture.completedFuture(true));
 
     private final Deque<Runnable> receipts = new ArrayDeque<>();
     private int securedAcks;

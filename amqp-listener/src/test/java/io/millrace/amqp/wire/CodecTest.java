@@ -214,10 +214,10 @@ final class CodecTest {
     void propertiesAreCheckedAndThreeAreRead() {
         // Flags: headers, delivery mode, priority, expiration.
         byte[] bytes = ByteBufUtil.decodeHexDump("3900" + "00000000" + "02" + "07" + "0235" + "30");
-        assertThat(Properties.read(bytes)).isEqualTo(new Properties(7, "50", Map.of()));
-        assertThat(Properties.read(Properties.none())).isEqualTo(new Properties(-1, null, Map.of()));
+        assertThat(Properties.read(bytes)).isEqualTo(new Properties(7, "50", null, Map.of()));
+        assertThat(Properties.read(Properties.none())).isEqualTo(new Properties(-1, null, null, Map.of()));
         assertThat(Properties.read(Properties.ofHeaders(Map.of("a", "b"))))
-                .isEqualTo(new Properties(-1, null, Map.of("a", "b")));
+                .isEqualTo(new Properties(-1, null, null, Map.of("a", "b")));
         assertThatThrownBy(() -> Properties.read(ByteBufUtil.decodeHexDump("390000")))
                 .isInstanceOf(AmqpException.class);
         assertThatThrownBy(() -> Properties.read(ByteBufUtil.decodeHexDump("000000")))

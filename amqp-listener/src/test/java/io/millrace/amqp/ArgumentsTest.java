@@ -1,0 +1,110 @@
+package io.millrace.amqp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.DefaultConsumer;
+import java.io.IOException;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Arguments and properties that are defaults, invalid, or not supported. None of them closes the connection. */
+final class ArgumentsTest extends BrokerFixture {
+    private static final Map<String, Object> DEFAULTS = Map.of(
+            "x-queue-type", "classic",
+            "x-overflow", "drop-head",
+            "x-dead-letter-strategy", "at-most-once",
+            "x-single-active-consumer", false);
+
+    private void declare(String queue, Map<String, Object> arguments) throws IOException {
+        channel.queueDeclare(queue, true, false, false, arguments);
+    }
+
+    private void consume(String queue, Map<String, Object> arguments) throws IOException {
+        channel.basicConsume(queue, true, arguments, new DefaultConsumer(channel));
+    }
+
+    @Test
+    void aDefaultValueIsEquivalentToNoArgument() throws IOException {
+        declare("stated", DEFAULTS);
+        declare("stated", Map.of());
+        declare("omitted", Map.of());
+        declare("omitted", DEFAULTS);
+        consume("omitted", Map.of("x-priority", 0));
+
+        assertThat(channel.consumerCount("omitted")).isEqualTo(1);
+        assertCloses(
+                406,
+                "PRECONDITION_FAILED - inequivalent arg 'x-queue-type' for queue 'omitted' in vhost '/': received the"
+                        + " value 'quorum' of type 'longstr' but current is none",
+                () -> declare("omitted", Map.of("x-queue-type", "quorum")));
+    }
+
+    @Test
+    void anInvalidValueClosesTheChannel() throws IOException {
+        declare("valid", Map.of());
+        assertCloses(
+                406,
+                "PRECONDITION_FAILED - invalid arg 'x-overflow': it must be drop-head or reject-publish",
+                () -> declare("invalid", Map.of("x-overflow", "x")));
+        assertCloses(
+                406,
+                "PRECONDITION_FAILED - invalid arg 'x-single-active-consumer': it is not a boolean",
+                () -> declare("invalid", Map.of("x-single-active-consumer", "yes")));
+        assertCloses(
+                406,
+                "PRECONDITION_FAILED - invalid arg 'x-priority': it is not a number",
+                () -> consume("valid", Map.of("x-priority", "high")));
+    }
+
+    @Test
+    void aMissingFeatureIsNamedAndClosesTheChannel() throws IOException {
+        declare("plain", Map.of());
+        assertCloses(
+                540,
+                "NOT_IMPLEMENTED - single active consumer (x-single-active-consumer) is not supported; use an"
+                        + " exclusive consumer",
+                () -> declare("single", Map.of("x-single-active-consumer", true)));
+        assertCloses(
+                540,
+                "NOT_IMPLEMENTED - x-queue-type = stream is not supported; use classic or quorum",
+                () -> declare("stream", Map.of("x-queue-type", "stream")));
+        assertCloses(
+                540,
+                "NOT_IMPLEMENTED - consumer priority (x-priority) is not supported; omit the argument, or pass 0",
+                () -> consume("plain", Map.of("x-priority", 5)));
+        assertCloses(
+                540,
+                "NOT_IMPLEMENTED - direct reply-to (amq.rabbitmq.reply-to) is not supported; declare a reply queue,"
+                        + " and set reply_to to its name",
+                () -> consume("amq.rabbitmq.reply-to", Map.of()));
+    }
+
+    /** Spring's RabbitTemplate uses a temporary reply queue after this answer. */
+    @Test
+    void aProbeForDirectReplyToFindsNoQueue() throws IOException {
+        assertCloses(
+                404,
+                "NOT_FOUND - no queue 'amq.rabbitmq.reply-to' in vhost '/'",
+                () -> channel.queueDeclarePassive("amq.rabbitmq.reply-to"));
+    }
+
+    @Test
+    void theUserIdMustBeThatOfTheLogin() throws IOException {
+        declare("signed", Map.of());
+        assertCloses(
+                406, "PRECONDITION_FAILED - user_id property set to 'admin' but authenticated user was 'guest'", () -> {
+                    publishAs("admin");
+                    channel.messageCount("signed");
+                });
+        publishAs("guest");
+
+        assertThat(channel.basicGet("signed", true).getProps().getUserId()).isEqualTo("guest");
+        assertThat(channel.messageCount("signed")).isZero();
+    }
+
+    private void publishAs(String user) throws IOException {
+        channel.basicPublish(
+                "", "signed", new AMQP.BasicProperties.Builder().userId(user).build(), new byte[1]);
+    }
+}
