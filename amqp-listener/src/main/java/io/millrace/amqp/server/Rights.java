@@ -5,6 +5,7 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.name.QualifiedName;
@@ -14,7 +15,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +37,7 @@ final class Rights {
     record Right(Operation operation, Resource resource) {}
 
     /**
-     * Returns the rights for a method.
+     * Returns the rights for a method. The first is that on what the method changes.
      *
      * @param named returns the queue that a name refers to
      */
@@ -71,10 +76,75 @@ final class Rights {
     }
 
     private static List<Right> of(ClientMethod.QueueDeclare declare) {
-        List<Right> rights = new ArrayList<>(deadLetters(declare.arguments()));
-        // The broker names the queue if the client does not.
-        rights.add(queue(Operation.CREATE, declare.queue().isEmpty() ? "amq.gen-" : declare.queue()));
+        List<Right> rights = new ArrayList<>();
+        rights.add(queue(Operation.CREATE, name(declare)));
+        rights.addAll(deadLetters(declare.arguments()));
         return rights;
+    }
+
+    /** The broker names the queue if the client does not. */
+    private static String name(ClientMethod.QueueDeclare declare) {
+        return declare.queue().isEmpty() ? "amq.gen-" : declare.queue();
+    }
+
+    /**
+     * Returns the further rights for a declaration that creates its queue or exchange. Dead letters and an alternate
+     * exchange take messages out of it, as a binding does. A declaration of what exists moves nothing.
+     */
+    static List<Right> ofCreation(ClientMethod method) {
+        if (method instanceof ClientMethod.QueueDeclare declare
+                && declare.arguments().containsKey(DEAD_LETTER_EXCHANGE)) {
+            return List.of(queue(Operation.READ, name(declare)));
+        }
+        if (method instanceof ClientMethod.ExchangeDeclare declare
+                && declare.arguments().containsKey(ALTERNATE_EXCHANGE)) {
+            return List.of(exchange(Operation.READ, declare.exchange()));
+        }
+        return List.of();
+    }
+
+    /**
+     * Starts the work of a method whose rights were checked. If the method changes a queue, an exchange or a binding, the
+     * audit log gets its content and its result.
+     *
+     * @param named returns the queue that a name refers to
+     */
+    static <T> CompletableFuture<T> audited(
+            Caller caller,
+            ClientMethod method,
+            UnaryOperator<String> named,
+            Supplier<? extends CompletableFuture<T>> work) {
+        String detail = caller.access() == null ? null : detail(method);
+        return detail == null
+                ? work.get()
+                : change(caller, of(method, named).get(0)).with(detail).start(work);
+    }
+
+    /** Returns what a method changes; null: nothing. */
+    private static @Nullable String detail(ClientMethod method) {
+        if (method instanceof ClientMethod.QueueDeclare declare && !declare.passive()) {
+            return "queue.declare" + targets(declare.arguments());
+        } else if (method instanceof ClientMethod.ExchangeDeclare declare && !declare.passive()) {
+            return "exchange.declare" + targets(declare.arguments());
+        } else if (method instanceof ClientMethod.QueueDelete) {
+            return "queue.delete";
+        } else if (method instanceof ClientMethod.ExchangeDelete) {
+            return "exchange.delete";
+        } else if (method instanceof ClientMethod.QueuePurge) {
+            return "queue.purge";
+        } else if (method instanceof ClientMethod.Bind bind) {
+            return (bind.isQueue() ? "queue" : "exchange") + (bind.isAdded() ? ".bind" : ".unbind") + " source="
+                    + bind.source() + " routing-key=" + bind.routingKey();
+        }
+        return null;
+    }
+
+    /** Returns the arguments that send messages elsewhere. */
+    private static String targets(Map<String, @Nullable Object> arguments) {
+        return Stream.of(DEAD_LETTER_EXCHANGE, DEAD_LETTER_KEY, ALTERNATE_EXCHANGE)
+                .filter(name -> arguments.get(name) instanceof String)
+                .map(name -> " " + name + "=" + arguments.get(name))
+                .collect(Collectors.joining());
     }
 
     /** A queue's dead letters are written in the name of the client that declares it. */
@@ -111,16 +181,20 @@ final class Rights {
      */
     static void check(Caller caller, List<Right> rights) {
         for (Right right : rights) {
-            try {
-                caller.require(right.operation(), right.resource());
-            } catch (FaultException e) {
-                QualifiedName name = caller.qualify(right.resource().name());
-                boolean isQueue = right.resource().kind() == Resource.Kind.QUEUE;
-                throw new AmqpException(
-                        ReplyCode.ACCESS_REFUSED,
-                        word(right.operation()) + " access to " + (isQueue ? Vhosts.queue(name) : Vhosts.exchange(name))
-                                + " refused for user '" + caller.user() + "'");
-            }
+            var unused = change(caller, right);
+        }
+    }
+
+    private static Change change(Caller caller, Right right) {
+        try {
+            return caller.change(right.operation(), right.resource());
+        } catch (FaultException e) {
+            QualifiedName name = caller.qualify(right.resource().shownName());
+            boolean isQueue = right.resource().kind() == Resource.Kind.QUEUE;
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED,
+                    word(right.operation()) + " access to " + (isQueue ? Vhosts.queue(name) : Vhosts.exchange(name))
+                            + " refused for user '" + caller.user() + "'");
         }
     }
 

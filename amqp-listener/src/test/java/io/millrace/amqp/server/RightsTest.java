@@ -35,7 +35,7 @@ final class RightsTest {
             Map.entry(
                     new ClientMethod.QueueDeclare(
                             "q", false, true, false, false, false, Map.of("x-dead-letter-exchange", "x")),
-                    "WRITE topic x, CREATE queue q"),
+                    "CREATE queue q, WRITE topic x"),
             Map.entry(
                     new ClientMethod.QueueDeclare(
                             "q",
@@ -45,7 +45,7 @@ final class RightsTest {
                             false,
                             false,
                             Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead")),
-                    "WRITE queue dead, CREATE queue q"),
+                    "CREATE queue q, WRITE queue dead"),
             Map.entry(new ClientMethod.QueuePurge("q", false), "READ queue q"),
             Map.entry(new ClientMethod.QueueDelete("", false, false, false), "DELETE queue last"),
             Map.entry(new ClientMethod.Consume("q", "", false, false, false, false, Map.of()), "READ queue q"),

@@ -4,6 +4,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,26 +62,50 @@ public record Caller(
                 && login.credential().isRevoked(user, access.image().get(), nowMillis);
     }
 
-    /** Whether the caller may do this. */
+    /** Whether the caller may do this. For filtering lists: where the client gets a refusal, use {@link #mayOrReport}. */
     public boolean may(Operation operation, Resource resource) {
         return access == null || access.decide(this, operation, resource).isAllowed();
     }
 
+    /** Whether the caller may do this. A refusal is reported to the audit log. */
+    public boolean mayOrReport(Operation operation, Resource resource) {
+        boolean isAllowed = may(operation, resource);
+        if (!isAllowed) {
+            reportRefusal(operation, resource);
+        }
+        return isAllowed;
+    }
+
     /**
      * Checks that the caller may do this. The fault does not tell whether the resource exists, unless the caller may
-     * know that.
+     * know that. Before a change use {@link #change} instead, so that the audit log has its result.
      *
      * @throws io.millrace.error.FaultException NOT_AUTHORIZED
      */
     public void require(Operation operation, Resource resource) {
-        if (access == null) {
-            return;
+        check(operation, resource);
+        if (operation.isChange()) {
+            report(operation, resource, Audit.Result.ALLOWED);
         }
-        boolean isAllowed = may(operation, resource);
-        if (!isAllowed || operation.isChange()) {
-            access.audit().decided(this, operation, resource, isAllowed);
-        }
-        if (isAllowed) {
+    }
+
+    /**
+     * Checks as {@link #require} does, and returns the change, which the caller then runs.
+     *
+     * @throws io.millrace.error.FaultException NOT_AUTHORIZED
+     */
+    public Change change(Operation operation, Resource resource) {
+        check(operation, resource);
+        return new Change(this, operation, resource, List.of(""));
+    }
+
+    /**
+     * Checks as {@link #require} does, but reports only a refusal: for requests that only validate a change.
+     *
+     * @throws io.millrace.error.FaultException NOT_AUTHORIZED
+     */
+    public void check(Operation operation, Resource resource) {
+        if (mayOrReport(operation, resource)) {
             return;
         }
         String who = user.isEmpty() ? "A client without a login" : "User " + user;
@@ -96,8 +121,12 @@ public record Caller(
 
     /** Reports a refusal to the audit log, where the caller gets another fault than NOT_AUTHORIZED. */
     public void reportRefusal(Operation operation, Resource resource) {
+        report(operation, resource, Audit.Result.REFUSED);
+    }
+
+    void report(Operation operation, Resource resource, Audit.Result result) {
         if (access != null) {
-            access.audit().decided(this, operation, resource, false);
+            access.audit().report(this, operation, resource, result);
         }
     }
 
@@ -114,14 +143,24 @@ public record Caller(
      * @throws io.millrace.error.FaultException NOT_AUTHORIZED
      */
     public void requireAdministrator(Operation operation, Resource resource, boolean isOwn) {
-        boolean isAllowed = isOwn || isAdministrator();
-        if (access != null && (!isAllowed || operation.isChange())) {
-            access.audit().decided(this, operation, resource, isAllowed);
+        var unused = administer(operation, resource, isOwn);
+        if (operation.isChange()) {
+            report(operation, resource, Audit.Result.ALLOWED);
         }
-        if (!isAllowed) {
+    }
+
+    /**
+     * Checks as {@link #requireAdministrator} does, and returns the change, which the caller then runs.
+     *
+     * @throws io.millrace.error.FaultException NOT_AUTHORIZED
+     */
+    public Change administer(Operation operation, Resource resource, boolean isOwn) {
+        if (!isOwn && !isAdministrator()) {
+            reportRefusal(operation, resource);
             throw Fault.of(ErrorCode.NOT_AUTHORIZED, resource.path(), "Only administrators may do this.")
                     .asException();
         }
+        return new Change(this, operation, resource, List.of(""));
     }
 
     public boolean isAdministrator() {

@@ -31,8 +31,29 @@ public sealed interface Credential {
         return image.user(name);
     }
 
-    /** No proof is necessary: the client is anonymous, or another part of the cluster has checked it. */
-    record Checked() implements Credential {
+    /** Returns the id of the token that is the proof; empty: there is none. */
+    default String token() {
+        return "";
+    }
+
+    /** Returns the kind of the proof for the audit log, without secrets. */
+    String describe();
+
+    /**
+     * No proof is necessary: the client is anonymous, or another part of the cluster has checked it.
+     *
+     * @param token the id of the token that was checked; empty: there was none
+     */
+    record Checked(String token) implements Credential {
+        public Checked() {
+            this("");
+        }
+
+        @Override
+        public String describe() {
+            return "";
+        }
+
         @Override
         public boolean isValid(String user, AccessImage image, long nowMillis) {
             return true;
@@ -40,15 +61,25 @@ public sealed interface Credential {
     }
 
     /** A token that the cluster's metadata has. */
-    record OfToken(String id, long endMillis) implements Credential {
+    record OfToken(String token, long endMillis) implements Credential {
+        @Override
+        public String describe() {
+            return "token " + token;
+        }
+
         @Override
         public boolean isValid(String user, AccessImage image, long nowMillis) {
-            return nowMillis < endMillis && image.tokens().containsKey(id);
+            return nowMillis < endMillis && image.tokens().containsKey(token);
         }
     }
 
     /** A password, without the password: it counts until the user has another one. */
     record OfPassword(List<ScramVerifier> verifiers) implements Credential {
+        @Override
+        public String describe() {
+            return "password";
+        }
+
         @Override
         public boolean isValid(String user, AccessImage image, long nowMillis) {
             User known = image.user(user);
@@ -62,6 +93,11 @@ public sealed interface Credential {
      * @param beginMillis from which it is valid; revocation compares it
      */
     record OfCertificate(long beginMillis, long endMillis) implements Credential {
+        @Override
+        public String describe() {
+            return "certificate";
+        }
+
         @Override
         public boolean isValid(String user, AccessImage image, long nowMillis) {
             User known = image.user(user);
@@ -80,6 +116,11 @@ public sealed interface Credential {
     record OfClaims(Set<String> roles, boolean isAdministrator, long endMillis) implements Credential {
         public OfClaims {
             roles = Set.copyOf(roles);
+        }
+
+        @Override
+        public String describe() {
+            return isAdministrator ? "JWT of an administrator" : "JWT";
         }
 
         @Override

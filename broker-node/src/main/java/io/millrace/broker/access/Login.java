@@ -22,7 +22,7 @@ public final class Login {
 
     /** Returns the id of the token; empty: the login has none. */
     public String token() {
-        return credential instanceof Credential.OfToken token ? token.id() : "";
+        return credential.token();
     }
 
     /** Returns the type of the credential only. */

@@ -12,7 +12,7 @@ public record Resource(Kind kind, String name) {
     public static final Resource CLUSTER = new Resource(Kind.CLUSTER, "");
 
     /** All queues at once: it needs a rule for all, and a rule that denies any of them denies it. No queue has this name. */
-    public static final Resource EVERY_QUEUE = queue("*");
+    public static final Resource EVERY_QUEUE = queue("\0");
 
     /** The names are part of the storage format. */
     public enum Kind {
@@ -23,12 +23,12 @@ public record Resource(Kind kind, String name) {
         CLUSTER,
         NAMESPACE;
 
-        /** Returns the word for messages and commands. */
         /** Whether a namespace contains the resources of this kind. */
         public boolean isInNamespace() {
             return this != CLUSTER && this != NAMESPACE;
         }
 
+        /** Returns the word for messages and commands. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -64,13 +64,18 @@ public record Resource(Kind kind, String name) {
         return new Resource(Kind.CLUSTER, path);
     }
 
+    /** Returns the name for messages. */
+    public String shownName() {
+        return this.equals(EVERY_QUEUE) ? "*" : name;
+    }
+
     /** Returns the text for the field {@code resource} of errors: {@code topic/orders}. */
     public String path() {
-        return this.equals(CLUSTER) ? "cluster" : kind == Kind.CLUSTER ? name : kind.word() + "/" + name;
+        return this.equals(CLUSTER) ? "cluster" : kind == Kind.CLUSTER ? name : kind.word() + "/" + shownName();
     }
 
     @Override
     public String toString() {
-        return this.equals(CLUSTER) ? "the cluster" : kind.word() + " " + name;
+        return this.equals(CLUSTER) ? "the cluster" : kind.word() + " " + shownName();
     }
 }

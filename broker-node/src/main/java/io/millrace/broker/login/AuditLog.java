@@ -2,9 +2,12 @@ package io.millrace.broker.login;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.name.Namespace;
@@ -15,12 +18,13 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Writes one JSON object for each login, refusal and change. Equal refusals within ten seconds give one line, and at the
- * end a second one with their number. Never contains a secret or a record. Thread safe.
+ * Writes one JSON object for each login, refusal and change. Equal refusals or failures within ten seconds give one
+ * line, and at the end a second one with their number. Never contains a secret or a record. Thread safe.
  */
 public final class AuditLog implements Audit {
     private static final long QUIET_MILLIS = 10_000;
@@ -28,6 +32,10 @@ public final class AuditLog implements Audit {
 
     /** Clients choose the names, also before their login. Legal ones are shorter. */
     private static final int MAX_NAME = 300;
+
+    private static final int MAX_DETAIL = 2_000;
+    private static final long HOUR_MILLIS = 3_600_000;
+    private static final int MAX_REMEMBERED_LOGINS = 10_000;
 
     private final int broker;
     private final InstantSource clock;
@@ -38,18 +46,36 @@ public final class AuditLog implements Audit {
     @GuardedBy("this")
     private final Map<Event, Repeats> recent = new LinkedHashMap<>();
 
+    /** The logins that clients repeat with each call, and that have their line. */
+    private final Cache<CallLogin, Boolean> callLogins =
+            CacheBuilder.newBuilder().maximumSize(MAX_REMEMBERED_LOGINS).build();
+
+    private record CallLogin(String user, String address, String token, long endMillis, long hour) {}
+
     private record Event(
-            String user, String address, String action, Namespace namespace, String resource, String outcome) {
+            String user,
+            String address,
+            String action,
+            Namespace namespace,
+            String resource,
+            String outcome,
+            String detail,
+            String error) {
         Event {
-            user = cut(user);
-            resource = cut(resource);
+            user = cut(user, MAX_NAME);
+            resource = cut(resource, MAX_NAME);
+            detail = cut(detail, MAX_DETAIL);
         }
 
-        private static String cut(String name) {
-            if (name.length() <= MAX_NAME) {
-                return name;
+        static Event login(String user, String address, String resource, String outcome, String detail) {
+            return new Event(user, address, "LOGIN", Namespace.DEFAULT, resource, outcome, detail, "");
+        }
+
+        private static String cut(String text, int max) {
+            if (text.length() <= max) {
+                return text;
             }
-            return name.substring(0, Character.isLowSurrogate(name.charAt(MAX_NAME)) ? MAX_NAME - 1 : MAX_NAME) + "...";
+            return text.substring(0, Character.isLowSurrogate(text.charAt(max)) ? max - 1 : max) + "...";
         }
     }
 
@@ -70,23 +96,45 @@ public final class AuditLog implements Audit {
     }
 
     @Override
-    public void decided(Caller caller, Operation operation, Resource resource, boolean isAllowed) {
+    public void report(Caller caller, Operation operation, Resource resource, Result result) {
         write(new Event(
                 caller.user(),
                 caller.address(),
                 operation.name(),
                 caller.namespace(),
                 resource.path(),
-                isAllowed ? "allowed" : "refused"));
+                result.outcome().name().toLowerCase(Locale.ROOT),
+                result.detail(),
+                result.error()));
     }
 
     void login(String user, String address, boolean isRight) {
-        write(new Event(user, address, "LOGIN", Namespace.DEFAULT, "user/" + user, isRight ? "allowed" : "refused"));
+        write(Event.login(user, address, "user/" + user, isRight ? "allowed" : "refused", ""));
+    }
+
+    /** Records a valid login, with the kind of its credential. */
+    void login(Caller caller) {
+        String credential = caller.login().credential().describe();
+        write(Event.login(caller.user(), caller.address(), "user/" + caller.user(), "allowed", credential));
+    }
+
+    /** Records a valid login that its client sends with each call: once an hour for each credential and address. */
+    void loginOfCall(Caller caller) {
+        Credential credential = caller.login().credential();
+        CallLogin login = new CallLogin(
+                caller.user(),
+                caller.address(),
+                caller.login().token(),
+                credential.endMillis(),
+                clock.millis() / HOUR_MILLIS);
+        if (callLogins.getIfPresent(login) == null && callLogins.asMap().putIfAbsent(login, true) == null) {
+            login(caller);
+        }
     }
 
     /** Records a client without a valid login, which is served only until the broker requires one. */
     void missing(String address) {
-        write(new Event("", address, "LOGIN", Namespace.DEFAULT, "", "missing"));
+        write(Event.login("", address, "", "missing", ""));
     }
 
     private void write(Event event) {
@@ -159,6 +207,12 @@ public final class AuditLog implements Audit {
             }
             out.writeStringField("resource", event.resource());
             out.writeStringField("outcome", event.outcome());
+            if (!event.detail().isEmpty()) {
+                out.writeStringField("detail", event.detail());
+            }
+            if (!event.error().isEmpty()) {
+                out.writeStringField("error", event.error());
+            }
             if (repeats > 0) {
                 out.writeNumberField("repeats", repeats);
             }

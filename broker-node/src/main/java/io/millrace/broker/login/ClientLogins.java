@@ -1,5 +1,6 @@
 package io.millrace.broker.login;
 
+import io.millrace.broker.access.Access;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
@@ -153,7 +154,7 @@ public final class ClientLogins {
      */
     public Caller login(ClientCertificate certificate, @Nullable InetAddress address) {
         Caller caller = logins.certified(certificate, host(address));
-        audit.login(caller.user(), caller.address(), true);
+        audit.login(caller);
         return caller;
     }
 
@@ -168,9 +169,12 @@ public final class ClientLogins {
         }
         try {
             Caller caller = logins.ofToken(token, address);
-            boolean isValid = !(caller.login().credential() instanceof Credential.Checked);
-            audit.login(caller.user(), caller.address(), isValid);
-            return isValid ? caller : null;
+            if (caller.user().equals(Access.LOCAL_ADMINISTRATOR)) {
+                audit.login(caller.user(), caller.address(), false);
+                return null;
+            }
+            audit.login(caller);
+            return caller;
         } catch (FaultException e) {
             return null;
         }

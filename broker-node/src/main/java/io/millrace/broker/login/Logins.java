@@ -127,15 +127,18 @@ public final class Logins {
     private Caller required(
             @Nullable String authorization, @Nullable InetAddress address, ClientCertificate certificate) {
         String host = text(address);
-        if (authorization == null) {
-            return certificate.user().isEmpty()
-                    ? checked("", host, new Credential.Checked())
-                    : certified(certificate, host);
+        if (authorization == null && certificate.user().isEmpty()) {
+            return checked("", host, new Credential.Checked());
         }
-        String token = authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
+        Caller caller = authorization == null ? certified(certificate, host) : ofToken(bearer(authorization), address);
+        audit.loginOfCall(caller);
+        return caller;
+    }
+
+    private static String bearer(String authorization) {
+        return authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
                 ? authorization.substring(BEARER.length()).trim()
                 : "";
-        return ofToken(token, address);
     }
 
     /** Returns the user of a token of Millrace or of an identity provider. A refusal is in the audit log. */
@@ -209,7 +212,7 @@ public final class Logins {
     public boolean isAllowed(
             @Nullable String authorization, @Nullable InetAddress address, Operation operation, Resource resource) {
         try {
-            return caller(authorization, address).may(operation, resource);
+            return caller(authorization, address).mayOrReport(operation, resource);
         } catch (FaultException e) {
             return false; // the login is not valid
         }

@@ -67,11 +67,11 @@ public final class UnreadyClients {
 
     /** Returns an audit that also counts the refusals of users without a rule. */
     public Audit counting(Audit audit) {
-        return (caller, operation, resource, isAllowed) -> {
-            if (!isAllowed && !caller.user().isEmpty()) {
+        return (caller, operation, resource, result) -> {
+            if (result.outcome() == Audit.Outcome.REFUSED && !caller.user().isEmpty()) {
                 add(caller, "", Reason.NO_RULE);
             }
-            audit.decided(caller, operation, resource, isAllowed);
+            audit.report(caller, operation, resource, result);
         };
     }
 

@@ -15,7 +15,7 @@ record DescribeClientQuotas() implements Api.Handler<DescribeClientQuotasRequest
     @Override
     public CompletableFuture<DescribeClientQuotasResponseData> answer(
             DescribeClientQuotasRequestData request, Call call) {
-        boolean isAllowed = call.caller().may(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER);
+        boolean isAllowed = call.caller().mayOrReport(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER);
         return CompletableFuture.completedFuture(
                 isAllowed
                         ? new DescribeClientQuotasResponseData().setEntries(List.of())

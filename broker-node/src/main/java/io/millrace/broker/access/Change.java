@@ -1,0 +1,97 @@
+package io.millrace.broker.access;
+
+import com.google.common.base.Throwables;
+import io.millrace.broker.access.Audit.Outcome;
+import io.millrace.error.Effect;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A change that a caller has the right to make. Runs it, and then reports its content and its result to the audit log.
+ * Immutable.
+ *
+ * <pre>{@code caller.change(Operation.DELETE, Resource.topic(name)).with("trim to " + start).run(() -> ...);}</pre>
+ */
+public final class Change {
+    private final Caller caller;
+    private final Operation operation;
+    private final Resource resource;
+    private final List<String> details;
+
+    Change(Caller caller, Operation operation, Resource resource, List<String> details) {
+        this.caller = caller;
+        this.operation = operation;
+        this.resource = resource;
+        this.details = details;
+    }
+
+    /** Returns the change with a description of its content, which must contain no secret. */
+    public Change with(String detail) {
+        return withEach(List.of(detail));
+    }
+
+    /** Returns the change with several parts, each of which gets a line of its own. */
+    public Change withEach(List<String> parts) {
+        return new Change(caller, operation, resource, List.copyOf(parts));
+    }
+
+    /** Makes the change on this thread. */
+    public void run(Runnable work) {
+        var unused = get(() -> {
+            work.run();
+            return true;
+        });
+    }
+
+    /** Makes the change on this thread, and returns its result. */
+    public <T> T get(Supplier<T> work) {
+        T result = attempt(work);
+        report(null);
+        return result;
+    }
+
+    /** Starts the change. The returned future completes after the audit log has the result. */
+    public <T> CompletableFuture<T> start(Supplier<? extends CompletableFuture<T>> work) {
+        return attempt(work).whenComplete((result, failure) -> report(failure));
+    }
+
+    private <T> T attempt(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (RuntimeException e) {
+            report(e);
+            throw e;
+        }
+    }
+
+    private void report(@Nullable Throwable failure) {
+        Outcome outcome = Outcome.ALLOWED;
+        String error = "";
+        if (failure != null) {
+            Fault fault = faultOf(failure);
+            outcome = fault != null && mayHaveEffect(fault) ? Outcome.UNKNOWN : Outcome.FAILED;
+            error = fault == null ? "" : fault.code().name();
+        }
+        for (String detail : details) {
+            caller.report(operation, resource, new Audit.Result(outcome, detail, error));
+        }
+    }
+
+    /** A change of several steps that loses a shard's leader is completed later, by the reconciliation. */
+    private static boolean mayHaveEffect(Fault fault) {
+        return fault.effect() == Effect.UNKNOWN || fault.code() == ErrorCode.SHARD_UNAVAILABLE;
+    }
+
+    private static @Nullable Fault faultOf(Throwable failure) {
+        return Throwables.getCausalChain(failure).stream()
+                .filter(FaultException.class::isInstance)
+                .map(cause -> ((FaultException) cause).fault())
+                .findFirst()
+                .orElse(null);
+    }
+}
