@@ -15,8 +15,11 @@ public final class Formats {
     /** Adds the commands and rows that Kafka's protocol, users and rules need. */
     public static final int SECOND = 2;
 
+    /** Adds commands and fields for queues, groups, topic settings and access control. */
+    public static final int THIRD = 3;
+
     /** The newest number that this build knows. */
-    public static final int NEWEST = SECOND;
+    public static final int NEWEST = THIRD;
 
     private Formats() {}
 
