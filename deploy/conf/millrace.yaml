@@ -22,6 +22,11 @@ data-directory: /var/lib/millrace
 # HTTP port of the console, /metrics, /livez and /readyz. 0: any free port.
 #http.port: 7071
 
+# Host names under which the console of a broker without logins answers other machines and proxies, separated
+# by commas; * for any name. Everyone who reaches the HTTP port then has full access. Empty: only this
+# machine.
+#http.console-hosts:
+
 # Id of the broker's cluster (a UUID). Empty: the id in the data directory, or a new one for a new directory.
 #cluster.id:
 
@@ -148,11 +153,12 @@ data-directory: /var/lib/millrace
 # no limit. Use the same value on all brokers.
 #defaults.retention-bytes: 0
 
-# Port for clients that use Apache Kafka's protocol. 0: any free port. -1: none. Set it on all brokers of a
-# cluster or on none.
-#kafka.port: -1
+# Port for clients that use Apache Kafka's protocol. 0: any free port. -1: none. auto: 9092 on loopback, or
+# none if that is in use, if listen.port is 0, on a secured broker, and in a cluster. Set it on all brokers of
+# a cluster or on none.
+#kafka.port: auto
 
-# Address that the Kafka port listens on. Empty: listen.host.
+# Address that the Kafka port listens on, unless kafka.port is auto. Empty: listen.host.
 #kafka.host:
 
 # Host name that Kafka clients connect to. Empty: the value of listen.advertised-host.
@@ -187,9 +193,13 @@ data-directory: /var/lib/millrace
 # Time that an empty group of Kafka clients waits for further members before its first assignment.
 #kafka.group-initial-delay: 200ms
 
-# Port for clients of RabbitMQ (AMQP 0-9-1): on listen.host with security: on, otherwise on loopback. 0: any
-# free port. -1: none. auto: 5672, or none if that is in use, if listen.port is 0, or with security: on.
+# Port for clients of RabbitMQ (AMQP 0-9-1). 0: any free port. -1: none. auto: 5672 on loopback, or none if
+# that is in use, if listen.port is 0, and on a secured broker.
 #amqp.port: auto
+
+# Address that the AMQP port listens on, unless amqp.port is auto. Empty: listen.host on a secured broker,
+# otherwise loopback.
+#amqp.host:
 
 # Product name that the broker reports to AMQP clients. Some clients use RabbitMQ's extensions only with its
 # name: with another name, Celery's tasks with a countdown block their workers.

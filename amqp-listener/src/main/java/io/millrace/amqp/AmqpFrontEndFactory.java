@@ -9,6 +9,7 @@ import io.millrace.amqp.server.AmqpServer;
 import io.millrace.amqp.server.Services;
 import io.millrace.amqp.server.UncommittedBytes;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.config.ProtocolPort;
 import io.millrace.broker.config.Setting;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
@@ -16,6 +17,7 @@ import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndFactory;
+import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.net.ConnectionLimit;
@@ -27,6 +29,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +46,6 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
     private static final Duration TIDY_PAUSE = Duration.ofMinutes(10);
     private static final Duration LOOK_PAUSE = Duration.ofMillis(500);
 
-    /** The usual port is for programs on a broker's own machine: a secured broker has it only if it is set. */
     @Override
     public Setting<Integer> port() {
         return Settings.AMQP_PORT;
@@ -51,8 +53,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
 
     @Override
     public boolean isWanted(BrokerConfig config) {
-        return config.amqp().isOn()
-                && (config.amqp().isRequired() || !config.tls().security().isLoginRequired());
+        return config.amqp().port().isWanted(config.tls().security());
     }
 
     @Override
@@ -95,10 +96,10 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 loops,
                 services,
                 new ConnectionLimit("AMQP", limits.connections(), limits.connectionsPerAddress(), around.nanos()));
-        FrontEnd running = new Running(server, others, loops);
+        Running running = new Running(server, others, loops, new ArrayList<>());
         queues.deleteAbandoned();
         try {
-            listen(config, core.clientLogins().isRequired(), server);
+            running.ports().addAll(listen(config, core.clientLogins().isRequired(), server));
         } catch (FaultException e) {
             running.stop(Duration.ZERO);
             throw e;
@@ -114,7 +115,8 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
     }
 
     /** @param others null: the broker is standalone */
-    private record Running(AmqpServer server, @Nullable RemoteQueues others, EventLoopGroup loops) implements FrontEnd {
+    private record Running(AmqpServer server, @Nullable RemoteQueues others, EventLoopGroup loops, List<OpenPort> ports)
+            implements FrontEnd {
         @Override
         public List<BrokerEntry.Listener> listeners() {
             return List.of();
@@ -136,20 +138,20 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                         () -> around.calls().execute(task), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Without logins only clients on the broker's own machine are served. */
-    private static void listen(BrokerConfig config, boolean isSecured, AmqpServer server) {
-        BrokerConfig.Amqp amqp = config.amqp();
-        String host = isSecured ? config.listen().host() : "127.0.0.1";
-        int port = server.listen(host, amqp.port());
+    /** Without logins only clients on the broker's own machine are served, unless amqp.host is set. */
+    private static List<OpenPort> listen(BrokerConfig config, boolean isSecured, AmqpServer server) {
+        ProtocolPort wanted = config.amqp().port();
+        String host = wanted.hostOr(isSecured ? config.listen().host() : ProtocolPort.LOOPBACK);
+        int port = server.listen(host, wanted.number());
         if (port >= 0) {
             LOG.info("Clients of RabbitMQ are served on {}:{}", host, port);
-            return;
+            return List.of(new OpenPort("amqp", host, port));
         }
-        if (amqp.isRequired()) {
+        if (wanted.isRequired()) {
             throw Fault.of(
                             ErrorCode.PORT_IN_USE,
-                            "port/" + amqp.port(),
-                            "Cannot listen for AMQP clients on port " + amqp.port()
+                            "port/" + wanted.number(),
+                            "Cannot listen for AMQP clients on " + host + ":" + wanted.number()
                                     + ". Stop the process that has the port, or set amqp.port (--amqp-port; 0 takes a"
                                     + " free one, -1 none).")
                     .asException();
@@ -157,6 +159,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         LOG.warn(
                 "Port {} is in use, so this broker does not serve clients of RabbitMQ. Set amqp.port (--amqp-port) to"
                         + " another port, or to -1 if no such clients are expected.",
-                amqp.port());
+                wanted.number());
+        return List.of();
     }
 }

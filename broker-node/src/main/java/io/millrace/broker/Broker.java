@@ -16,6 +16,7 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndFactory;
+import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.group.GroupCoordinator;
 import io.millrace.broker.group.GroupWatch;
@@ -109,6 +110,7 @@ public final class Broker implements AutoCloseable {
     private final Changes changes = new Changes();
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private final CountDownLatch closed = new CountDownLatch(1);
+    private final List<OpenPort> frontEndPorts = new ArrayList<>();
 
     private volatile @Nullable OpenShards opened;
     private volatile @Nullable Membership membership;
@@ -300,7 +302,7 @@ public final class Broker implements AutoCloseable {
         authorities = tls.authorities();
         hasFirstLogin = tls.isRequired() && view.image().access().users().isEmpty();
         isServing = true;
-        new OpenWarning(config, tls.level(), tls.isOn(), grpcPort, httpPort).start(timers);
+        new OpenWarning(config, tls.level(), tls.isOn(), clientPorts()).start(timers);
         LOG.info(
                 "Broker {} of cluster {} serves on {}:{} (http {}), shards {}, data in {}",
                 config.cluster().brokerId(),
@@ -547,12 +549,13 @@ public final class Broker implements AutoCloseable {
                 FrontEnd started = factory.start(decided, core, around);
                 parts.onStop("front-end", () -> started.stop(config.stopGrace()));
                 listeners.addAll(started.listeners());
+                frontEndPorts.addAll(started.ports());
             }
         }
-        if (decided.kafka().isOn() && !installed.contains(Settings.KAFKA_PORT)) {
+        if (decided.kafka().port().isRequired() && !installed.contains(Settings.KAFKA_PORT)) {
             throw notInstalled(Settings.KAFKA_PORT, "Kafka").asException();
         }
-        if (decided.amqp().isRequired() && !installed.contains(Settings.AMQP_PORT)) {
+        if (decided.amqp().port().isRequired() && !installed.contains(Settings.AMQP_PORT)) {
             throw notInstalled(Settings.AMQP_PORT, "RabbitMQ").asException();
         }
         return listeners;
@@ -629,6 +632,15 @@ public final class Broker implements AutoCloseable {
 
     public int httpPort() {
         return httpPort;
+    }
+
+    /** Returns the ports for clients: gRPC, HTTP, and those of the front ends. */
+    public List<OpenPort> clientPorts() {
+        List<OpenPort> ports = new ArrayList<>();
+        ports.add(new OpenPort("grpc", host(), grpcPort));
+        ports.add(new OpenPort("http", host(), httpPort));
+        ports.addAll(frontEndPorts);
+        return ports;
     }
 
     public String host() {

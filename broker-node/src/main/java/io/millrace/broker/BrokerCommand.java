@@ -5,6 +5,7 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ConfigException;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.config.Settings;
+import io.millrace.broker.frontend.OpenPort;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.io.IOException;
@@ -16,7 +17,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -51,6 +55,9 @@ import picocli.CommandLine.Spec;
             "  143  stopped by SIGTERM, in good order"
         })
 public final class BrokerCommand implements Callable<Integer> {
+    private static final Map<String, String> READY_FILE_FIELDS =
+            Map.of("kafka", "kafkaPort", "kafka-outside", "kafkaOutsidePort", "amqp", "amqpPort");
+
     @Option(names = "--config", paramLabel = "FILE", description = "YAML file with settings.")
     private @Nullable Path configFile;
 
@@ -69,14 +76,15 @@ public final class BrokerCommand implements Callable<Integer> {
     @Option(
             names = "--kafka-port",
             paramLabel = "PORT",
-            description = "Port for Kafka clients; 0 takes a free one. Without it there is none (setting kafka.port).")
+            description = "Port for Kafka clients; 0 takes a free one, -1 none. Without it an open standalone broker"
+                    + " takes 9092 on loopback, if that is free (setting kafka.port).")
     private @Nullable Integer kafkaPort;
 
     @Option(
             names = "--amqp-port",
             paramLabel = "PORT",
-            description = "Port for RabbitMQ's clients; 0 takes a free one, -1 none. Without it 5672, if that is free"
-                    + " (setting amqp.port).")
+            description = "Port for RabbitMQ's clients; 0 takes a free one, -1 none. Without it an open broker takes"
+                    + " 5672 on loopback, if that is free (setting amqp.port).")
     private @Nullable Integer amqpPort;
 
     @Option(
@@ -107,7 +115,7 @@ public final class BrokerCommand implements Callable<Integer> {
             BrokerConfig config = config();
             Broker broker = Broker.start(config, Main.environment());
             Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(broker), "broker-stop"));
-            announce(broker);
+            announce(broker, config);
             broker.awaitClosed();
             Fault refusal = broker.refusal();
             if (refusal != null) {
@@ -152,9 +160,9 @@ public final class BrokerCommand implements Callable<Integer> {
         return loader.load();
     }
 
-    private void announce(Broker broker) {
-        out().println("Millrace broker is ready: grpc " + broker.host() + ":" + broker.grpcPort() + ", http "
-                + broker.host() + ":" + broker.httpPort() + ", cluster " + broker.clusterId());
+    private void announce(Broker broker, BrokerConfig config) {
+        List<OpenPort> ports = ports(broker, config);
+        out().println(readyLine(ports, broker.clusterId()));
         String login = broker.firstLogin();
         if (login != null) {
             out().print(login);
@@ -169,7 +177,7 @@ public final class BrokerCommand implements Callable<Integer> {
                         "{\"host\":\"" + broker.host() + "\",\"grpcPort\":" + broker.grpcPort() + ",\"httpPort\":"
                                 + broker.httpPort() + ",\"pid\":"
                                 + ProcessHandle.current().pid() + ",\"clusterId\":\""
-                                + broker.clusterId() + "\"" + peerPorts(broker) + "}\n",
+                                + broker.clusterId() + "\"" + peerPorts(broker) + protocolPorts(ports) + "}\n",
                         StandardCharsets.UTF_8);
                 Files.move(half, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             } catch (IOException e) {
@@ -177,6 +185,33 @@ public final class BrokerCommand implements Callable<Integer> {
                 throw new UncheckedIOException("cannot write the ready file " + file, e);
             }
         }
+    }
+
+    private static List<OpenPort> ports(Broker broker, BrokerConfig config) {
+        List<OpenPort> ports = new ArrayList<>(broker.clientPorts());
+        Peer peer = broker.peer();
+        if (peer != null) {
+            String host = config.peers().host();
+            ports.add(new OpenPort("brokers", host, peer.clusterPort()));
+            ports.add(new OpenPort("raft", host, peer.raftPort()));
+            ports.add(new OpenPort("payload", host, peer.payloadPort()));
+        }
+        return ports;
+    }
+
+    /** Scripts read this line: it begins with the ports of gRPC and HTTP and the cluster's id, and other ports follow. */
+    private static String readyLine(List<OpenPort> ports, UUID clusterId) {
+        List<String> parts =
+                new ArrayList<>(ports.stream().map(OpenPort::toString).toList());
+        parts.add(2, "cluster " + clusterId);
+        return "Millrace broker is ready: " + String.join(", ", parts);
+    }
+
+    private static String protocolPorts(List<OpenPort> ports) {
+        return ports.stream()
+                .filter(port -> READY_FILE_FIELDS.containsKey(port.name()))
+                .map(port -> ",\"" + READY_FILE_FIELDS.get(port.name()) + "\":" + port.number())
+                .collect(Collectors.joining());
     }
 
     private static String peerPorts(Broker broker) {

@@ -2,11 +2,13 @@ package io.millrace.broker;
 
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.config.ContactHost;
 import io.millrace.broker.config.Security;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import io.millrace.broker.frontend.OpenPort;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,8 +18,9 @@ import org.slf4j.LoggerFactory;
  *
  * @param level what the broker requires of connections
  * @param hasTls whether clients can use TLS
+ * @param ports those for clients
  */
-record OpenWarning(BrokerConfig config, SecurityLevel level, boolean hasTls, int grpcPort, int httpPort) {
+record OpenWarning(BrokerConfig config, SecurityLevel level, boolean hasTls, List<OpenPort> ports) {
     private static final Logger LOG = LoggerFactory.getLogger(OpenWarning.class);
 
     /** Warns now if necessary, and schedules the repetitions. */
@@ -32,8 +35,13 @@ record OpenWarning(BrokerConfig config, SecurityLevel level, boolean hasTls, int
     }
 
     boolean isNecessary() {
-        InetAddress address = new InetSocketAddress(config.listen().host(), 0).getAddress();
-        return level != SecurityLevel.ALL && address != null && !address.isLoopbackAddress();
+        return level != SecurityLevel.ALL && !exposed().isEmpty();
+    }
+
+    private List<OpenPort> exposed() {
+        return ports.stream()
+                .filter(port -> !ContactHost.isLoopback(port.host()))
+                .toList();
     }
 
     boolean isRepeated() {
@@ -42,12 +50,11 @@ record OpenWarning(BrokerConfig config, SecurityLevel level, boolean hasTls, int
 
     private void warn() {
         LOG.warn(
-                "LISTENING ON {} WITHOUT AUTHENTICATION{}: every client that reaches ports {} and {}"
+                "LISTENING ON {} WITHOUT AUTHENTICATION{}: every client that reaches these ports ({})"
                         + " can read, write and delete everything. docs/security.md tells how to secure it; until then"
                         + " keep the network closed.",
-                config.listen().host(),
+                exposed().get(0).host(),
                 hasTls ? "" : " OR ENCRYPTION",
-                grpcPort,
-                httpPort);
+                exposed().stream().map(OpenPort::toString).collect(Collectors.joining(", ")));
     }
 }

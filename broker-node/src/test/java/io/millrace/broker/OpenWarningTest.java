@@ -3,7 +3,9 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.broker.frontend.OpenPort;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Which brokers warn that they are open, and which ones do so each hour. */
@@ -13,8 +15,14 @@ class OpenWarningTest {
                 TestBroker.config(Path.of("unused"), "listen.host=" + host, "security=" + security),
                 level,
                 false,
-                7070,
-                7071);
+                List.of(new OpenPort("grpc", host, 7070), new OpenPort("http", host, 7071)));
+    }
+
+    @Test
+    void warnsIfOnlyThePortOfAnotherProtocolIsExposed() {
+        List<OpenPort> ports = List.of(new OpenPort("grpc", "127.0.0.1", 7070), new OpenPort("amqp", "0.0.0.0", 5672));
+        OpenWarning warning = new OpenWarning(TestBroker.config(Path.of("unused")), SecurityLevel.OPEN, false, ports);
+        assertThat(warning.isNecessary()).isTrue();
     }
 
     @Test

@@ -7,10 +7,12 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
 import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndFactory;
+import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.group.GroupApis;
@@ -37,7 +39,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts the Kafka listener if {@code kafka.port} is set. */
+/** Starts the Kafka listener on {@code kafka.port}. */
 public final class KafkaFrontEndFactory implements FrontEndFactory {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaFrontEndFactory.class);
 
@@ -62,7 +64,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
 
     @Override
     public boolean isWanted(BrokerConfig config) {
-        return config.kafka().isOn();
+        return config.kafka().port().isWanted(config.tls().security());
     }
 
     @Override
@@ -108,7 +110,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                 rebalances);
         groups.start();
         core.groups().heard().from(groups::heard);
-        Server inside = new Server(LISTENER, kafka.port(), kafka.advertisedHost(), kafka.advertisedPort());
+        Server inside = new Server(LISTENER, kafka.port().number(), kafka.advertisedHost(), kafka.advertisedPort());
         Server outside = new Server(
                 OUTSIDE_LISTENER,
                 kafka.outside().port(),
@@ -118,10 +120,24 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                 kafka.outside().advertisedPort());
         List<KafkaServer> servers = new ArrayList<>();
         List<BrokerEntry.Listener> listeners = new ArrayList<>();
+        List<OpenPort> ports = new ArrayList<>();
         for (Server one : kafka.outside().isOn() ? List.of(inside, outside) : List.of(inside)) {
             Apis apis = apis(kafkaCore.of(one.listener()), groups);
-            KafkaServer server = start(one.port(), config, core, around, apis, traffic);
+            KafkaServer server;
+            try {
+                server = start(one.port(), config, core, around, apis, traffic);
+            } catch (FaultException e) {
+                if (kafka.port().isRequired()) {
+                    throw e;
+                }
+                LOG.warn(
+                        "Port {} is in use, so this broker does not serve Kafka clients. Set kafka.port (--kafka-port)"
+                                + " to another port, or to -1 if no such clients are expected.",
+                        one.port());
+                break;
+            }
             servers.add(server);
+            ports.add(new OpenPort(one.listener(), host(config), server.port()));
             BrokerEntry.Listener listener = new BrokerEntry.Listener(
                     one.listener(),
                     "kafka",
@@ -150,6 +166,11 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
             }
 
             @Override
+            public List<OpenPort> ports() {
+                return ports;
+            }
+
+            @Override
             public void stop(Duration grace) {
                 servers.forEach(KafkaServer::close);
                 groupThread.shutdownNow();
@@ -167,9 +188,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
     private record Server(String listener, int port, String advertisedHost, int advertisedPort) {}
 
     private static String host(BrokerConfig config) {
-        return config.kafka().host().isEmpty()
-                ? config.listen().host()
-                : config.kafka().host();
+        return config.kafka().port().hostOr(config.listen().host());
     }
 
     private static Apis apis(KafkaCore core, Coordinator groups) {

@@ -6,6 +6,7 @@ import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndFactory;
+import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import java.time.Duration;
@@ -24,7 +25,7 @@ public final class CoreProbe implements FrontEndFactory {
 
     @Override
     public boolean isWanted(BrokerConfig config) {
-        return config.kafka().isOn();
+        return config.kafka().port().isRequired();
     }
 
     @Override
@@ -34,7 +35,7 @@ public final class CoreProbe implements FrontEndFactory {
 
     @Override
     public FrontEnd start(BrokerConfig config, Core core, Surroundings around) {
-        BY_KAFKA_PORT.put(config.kafka().port(), core);
+        BY_KAFKA_PORT.put(config.kafka().port().number(), core);
         return new FrontEnd() {
             @Override
             public List<BrokerEntry.Listener> listeners() {
@@ -42,8 +43,13 @@ public final class CoreProbe implements FrontEndFactory {
             }
 
             @Override
+            public List<OpenPort> ports() {
+                return List.of();
+            }
+
+            @Override
             public void stop(Duration grace) {
-                BY_KAFKA_PORT.remove(config.kafka().port());
+                BY_KAFKA_PORT.remove(config.kafka().port().number());
             }
         };
     }

@@ -56,9 +56,11 @@ public record BrokerConfig(
      *
      * @param advertisedHost empty: derived from {@code host}
      * @param advertisedPort 0: the port that was bound
+     * @param consoleHosts the names under which an open broker's console answers other machines; {@code *}: any
      */
-    public record Listen(String host, int port, String advertisedHost, int advertisedPort) {
+    public record Listen(String host, int port, String advertisedHost, int advertisedPort, List<String> consoleHosts) {
         public Listen {
+            consoleHosts = List.copyOf(consoleHosts);
             if (host.isBlank()) {
                 throw Settings.LISTEN_HOST.refused("is empty");
             }
@@ -75,16 +77,14 @@ public record BrokerConfig(
     /**
      * The listener for Kafka's clients.
      *
-     * @param port -1: there is none; 0: a free one
-     * @param host empty: as the gRPC port
+     * @param port by default on the address of the gRPC port
      * @param advertisedHost empty: as for other clients
      * @param advertisedPort 0: the port that was bound
      * @param createsTopics whether a missing topic is created when a client requests it
      * @param threads that serve the connections
      */
     public record Kafka(
-            int port,
-            String host,
+            ProtocolPort port,
             String advertisedHost,
             int advertisedPort,
             boolean createsTopics,
@@ -92,15 +92,13 @@ public record BrokerConfig(
             int threads,
             KafkaGroups groups,
             KafkaOutside outside) {
+        public static final int USUAL_PORT = 9092;
+
         public Kafka {
-            Settings.KAFKA_PORT.check(port);
+            Settings.KAFKA_PORT.check(port.number());
             Settings.KAFKA_ADVERTISED_PORT.check(advertisedPort);
             Settings.KAFKA_IDLE_TIME.check(idleTime);
             Settings.KAFKA_THREADS.check(threads);
-        }
-
-        public boolean isOn() {
-            return port >= 0;
         }
     }
 
@@ -174,12 +172,10 @@ public record BrokerConfig(
     /**
      * The listener for RabbitMQ's clients.
      *
-     * @param port -1: there is none; 0: a free one
-     * @param isRequired whether the broker does not start without it
+     * @param port by default on the address of the gRPC port if clients must log in, otherwise on loopback
      */
     public record Amqp(
-            int port,
-            boolean isRequired,
+            ProtocolPort port,
             String product,
             Duration heartbeat,
             int ackWindow,
@@ -188,15 +184,11 @@ public record BrokerConfig(
         public static final int USUAL_PORT = 5672;
 
         public Amqp {
-            Settings.AMQP_PORT.check(port);
+            Settings.AMQP_PORT.check(port.number());
             Settings.AMQP_HEARTBEAT.check(heartbeat);
             Settings.AMQP_ACK_WINDOW.check(ackWindow);
             Settings.AMQP_KEEP_DONE_TIME.check(keepDoneTime);
             Settings.AMQP_KEEP_DONE_BYTES.check(keepDoneBytes);
-        }
-
-        public boolean isOn() {
-            return port >= 0;
         }
     }
 

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -162,7 +163,8 @@ public final class ConfigLoader {
                         value(Settings.LISTEN_HOST),
                         value(Settings.LISTEN_PORT),
                         value(Settings.ADVERTISED_HOST),
-                        value(Settings.ADVERTISED_PORT)),
+                        value(Settings.ADVERTISED_PORT),
+                        list(Settings.CONSOLE_HOSTS)),
                 value(Settings.HTTP_PORT),
                 new BrokerConfig.Cluster(clusterId(), value(Settings.BROKER_ID), value(Settings.RACK)),
                 peers(),
@@ -193,20 +195,7 @@ public final class ConfigLoader {
                         value(Settings.REQUEST_TIMEOUT),
                         value(Settings.RETENTION_TIME),
                         value(Settings.RETENTION_BYTES)),
-                new BrokerConfig.Kafka(
-                        value(Settings.KAFKA_PORT),
-                        value(Settings.KAFKA_HOST),
-                        value(Settings.KAFKA_ADVERTISED_HOST),
-                        value(Settings.KAFKA_ADVERTISED_PORT),
-                        isTrue(Settings.KAFKA_CREATE_TOPICS),
-                        value(Settings.KAFKA_IDLE_TIME),
-                        valueOr(Settings.KAFKA_THREADS, Math.max(1, processors / 4)),
-                        new BrokerConfig.KafkaGroups(
-                                value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),
-                        new BrokerConfig.KafkaOutside(
-                                value(Settings.KAFKA_OUTSIDE_PORT),
-                                value(Settings.KAFKA_OUTSIDE_ADVERTISED_HOST),
-                                value(Settings.KAFKA_OUTSIDE_ADVERTISED_PORT))),
+                kafka(),
                 amqp(),
                 new BrokerConfig.Tls(
                         Security.of(value(Settings.SECURITY)),
@@ -224,14 +213,40 @@ public final class ConfigLoader {
         return config;
     }
 
-    private BrokerConfig.Amqp amqp() {
-        int port = valueOr(Settings.AMQP_PORT, AUTOMATIC);
+    private BrokerConfig.Kafka kafka() {
+        // Kafka's clients need the port on every broker of a cluster, so a member has no usual one.
+        ProtocolPort port = protocolPort(
+                Settings.KAFKA_PORT, Settings.KAFKA_HOST, BrokerConfig.Kafka.USUAL_PORT, peers().isStandalone());
+        String advertisedHost = value(Settings.KAFKA_ADVERTISED_HOST);
+        int outsidePort = value(Settings.KAFKA_OUTSIDE_PORT);
+        return new BrokerConfig.Kafka(
+                port,
+                advertisedHost.isEmpty() && !port.isRequired() ? port.host() : advertisedHost,
+                value(Settings.KAFKA_ADVERTISED_PORT),
+                isTrue(Settings.KAFKA_CREATE_TOPICS),
+                value(Settings.KAFKA_IDLE_TIME),
+                valueOr(Settings.KAFKA_THREADS, Math.max(1, processors / 4)),
+                new BrokerConfig.KafkaGroups(
+                        value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),
+                new BrokerConfig.KafkaOutside(
+                        port.isRequired() ? outsidePort : -1,
+                        value(Settings.KAFKA_OUTSIDE_ADVERTISED_HOST),
+                        value(Settings.KAFKA_OUTSIDE_ADVERTISED_PORT)));
+    }
+
+    /** @param hasUsual whether {@code auto} can mean the usual port for this broker */
+    private ProtocolPort protocolPort(Setting<Integer> port, Setting<String> host, int usual, boolean hasUsual) {
+        int number = valueOr(port, AUTOMATIC);
+        if (number != AUTOMATIC) {
+            return ProtocolPort.of(value(host), number);
+        }
         // Brokers on free ports, such as those of tests, have clients that know them: the usual port stays free.
-        boolean isUsual = value(Settings.LISTEN_PORT) != 0 && Security.of(value(Settings.SECURITY)) != Security.ON;
-        int automatic = isUsual ? BrokerConfig.Amqp.USUAL_PORT : -1;
+        return hasUsual && value(Settings.LISTEN_PORT) != 0 ? ProtocolPort.usual(usual) : ProtocolPort.NONE;
+    }
+
+    private BrokerConfig.Amqp amqp() {
         return new BrokerConfig.Amqp(
-                port == AUTOMATIC ? automatic : port,
-                port != AUTOMATIC && port >= 0,
+                protocolPort(Settings.AMQP_PORT, Settings.AMQP_HOST, BrokerConfig.Amqp.USUAL_PORT, true),
                 value(Settings.AMQP_PRODUCT),
                 value(Settings.AMQP_HEARTBEAT),
                 value(Settings.AMQP_ACK_WINDOW),
@@ -279,6 +294,13 @@ public final class ConfigLoader {
             throw Settings.OIDC_KEYS.refused(String.valueOf(e.getMessage()));
         }
         throw Settings.OIDC_KEYS.refused("'" + place + "' is neither a file nor an https address");
+    }
+
+    private List<String> list(Setting<String> setting) {
+        return Stream.of(value(setting).split(",", -1))
+                .map(String::strip)
+                .filter(item -> !item.isEmpty())
+                .toList();
     }
 
     private boolean isTrue(Setting<String> setting) {

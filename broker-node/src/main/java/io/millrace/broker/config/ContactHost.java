@@ -52,13 +52,14 @@ public final class ContactHost {
 
     /** Returns whether a broker listens on loopback only: no other machine reaches it. */
     public static boolean isLocal(BrokerConfig config) {
-        BrokerConfig.Kafka kafka = config.kafka();
         return isLoopback(config.listen().host())
                 && (config.peers().isStandalone() || isLoopback(config.peers().host()))
-                && (!kafka.isOn() || kafka.host().isEmpty() || isLoopback(kafka.host()));
+                && isLoopback(config.kafka().port().hostOr(ProtocolPort.LOOPBACK))
+                && isLoopback(config.amqp().port().hostOr(ProtocolPort.LOOPBACK));
     }
 
-    private static boolean isLoopback(String host) {
+    /** Returns whether only this machine reaches a port on this address. */
+    public static boolean isLoopback(String host) {
         try {
             return InetAddress.getByName(host).isLoopbackAddress();
         } catch (UnknownHostException e) {

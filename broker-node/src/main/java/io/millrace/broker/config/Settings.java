@@ -34,6 +34,12 @@ public final class Settings {
             65_535,
             "7071",
             "HTTP port of the console, /metrics, /livez and /readyz. 0: any free port.");
+    public static final Setting<String> CONSOLE_HOSTS = Setting.text(
+            "http.console-hosts",
+            "",
+            "Host names under which the console of a broker without logins answers other machines and proxies,"
+                    + " separated by commas; * for any name. Everyone who reaches the HTTP port then has full access."
+                    + " Empty: only this machine.");
     public static final Setting<String> CLUSTER_ID = Setting.text(
             "cluster.id",
             "",
@@ -239,11 +245,12 @@ public final class Settings {
             "kafka.port",
             -1,
             65_535,
-            "-1",
-            "Port for clients that use Apache Kafka's protocol. 0: any free port. -1: none. Set it on all brokers"
-                    + " of a cluster or on none.");
-    public static final Setting<String> KAFKA_HOST =
-            Setting.text("kafka.host", "", "Address that the Kafka port listens on. Empty: listen.host.");
+            AUTO,
+            "Port for clients that use Apache Kafka's protocol. 0: any free port. -1: none. auto: 9092 on loopback, or"
+                    + " none if that is in use, if listen.port is 0, on a secured broker, and in a cluster. Set it on all"
+                    + " brokers of a cluster or on none.");
+    public static final Setting<String> KAFKA_HOST = Setting.text(
+            "kafka.host", "", "Address that the Kafka port listens on, unless kafka.port is auto. Empty: listen.host.");
     public static final Setting<String> KAFKA_ADVERTISED_HOST = Setting.text(
             "kafka.advertised-host",
             "",
@@ -356,8 +363,13 @@ public final class Settings {
             -1,
             65_535,
             AUTO,
-            "Port for clients of RabbitMQ (AMQP 0-9-1): on listen.host with security: on, otherwise on loopback. 0: any free port. -1: none. auto:"
-                    + " 5672, or none if that is in use, if listen.port is 0, or with security: on.");
+            "Port for clients of RabbitMQ (AMQP 0-9-1). 0: any free port. -1: none. auto: 5672 on loopback, or none if"
+                    + " that is in use, if listen.port is 0, and on a secured broker.");
+    public static final Setting<String> AMQP_HOST = Setting.text(
+            "amqp.host",
+            "",
+            "Address that the AMQP port listens on, unless amqp.port is auto. Empty: listen.host on a secured broker,"
+                    + " otherwise loopback.");
     public static final Setting<String> AMQP_PRODUCT = Setting.text(
             "amqp.product",
             "RabbitMQ",
@@ -404,6 +416,7 @@ public final class Settings {
             ADVERTISED_HOST,
             ADVERTISED_PORT,
             HTTP_PORT,
+            CONSOLE_HOSTS,
             CLUSTER_ID,
             BROKER_ID,
             RACK,
@@ -451,6 +464,7 @@ public final class Settings {
             KAFKA_GROUP_MAX_MEMBERS,
             KAFKA_GROUP_INITIAL_DELAY,
             AMQP_PORT,
+            AMQP_HOST,
             AMQP_PRODUCT,
             AMQP_HEARTBEAT,
             AMQP_ACK_WINDOW,

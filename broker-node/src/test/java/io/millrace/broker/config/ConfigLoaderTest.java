@@ -7,6 +7,7 @@ import io.millrace.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +24,7 @@ final class ConfigLoaderTest {
         assertThat(config)
                 .isEqualTo(new BrokerConfig(
                         Path.of("/data"),
-                        new BrokerConfig.Listen("127.0.0.1", 7070, "", 0),
+                        new BrokerConfig.Listen("127.0.0.1", 7070, "", 0, List.of()),
                         7071,
                         new BrokerConfig.Cluster(null, 1, ""),
                         BrokerConfig.Peers.none(),
@@ -44,16 +45,21 @@ final class ConfigLoaderTest {
                                 Duration.ofSeconds(30)),
                         new BrokerConfig.Defaults(4, Duration.ofSeconds(30), Duration.ZERO, 0),
                         new BrokerConfig.Kafka(
-                                -1,
-                                "",
-                                "",
+                                ProtocolPort.usual(9092),
+                                "127.0.0.1",
                                 0,
                                 true,
                                 Duration.ofMinutes(10),
                                 2,
                                 new BrokerConfig.KafkaGroups(1_000, Duration.ofMillis(200)),
                                 new BrokerConfig.KafkaOutside(-1, "", 0)),
-                        amqp(5672, false),
+                        new BrokerConfig.Amqp(
+                                ProtocolPort.usual(5672),
+                                "RabbitMQ",
+                                Duration.ofMinutes(1),
+                                1,
+                                Duration.ofDays(1),
+                                64L << 20),
                         new BrokerConfig.Tls(Security.AUTO, null, "tls/broker.pem", "tls/broker.key", "tls/ca.pem", ""),
                         BrokerConfig.Oidc.NONE,
                         new BrokerConfig.Audit("", 100L << 20),
@@ -94,11 +100,12 @@ final class ConfigLoaderTest {
     }
 
     @Test
-    void takesTheUsualAmqpPortOnlyWithFixedPorts() {
-        assertThat(loader().set("listen.port=0").load().amqp()).isEqualTo(amqp(-1, false));
-        assertThat(loader().set("security=on").load().amqp()).isEqualTo(amqp(-1, false));
-        assertThat(loader().set("amqp.port=-1").load().amqp()).isEqualTo(amqp(-1, false));
-        assertThat(loader().set("amqp.port=5672").load().amqp()).isEqualTo(amqp(5672, true));
+    void readsTheConsolesHostsAsAList() {
+        assertThat(loader().set("http.console-hosts=a.example, b,")
+                        .load()
+                        .listen()
+                        .consoleHosts())
+                .containsExactly("a.example", "b");
     }
 
     @Test
@@ -188,10 +195,5 @@ final class ConfigLoaderTest {
         assertThatExceptionOfType(ConfigException.class)
                 .isThrownBy(() -> loader().file(Path.of("/no/such/file.yaml")))
                 .withMessageContaining("/no/such/file.yaml");
-    }
-
-    private static BrokerConfig.Amqp amqp(int port, boolean isRequired) {
-        return new BrokerConfig.Amqp(
-                port, isRequired, "RabbitMQ", Duration.ofMinutes(1), 1, Duration.ofDays(1), 64L << 20);
     }
 }

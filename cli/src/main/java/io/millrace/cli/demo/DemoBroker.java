@@ -59,6 +59,10 @@ final class DemoBroker {
                 String.valueOf(port),
                 "--http-port",
                 String.valueOf(httpPort),
+                "--kafka-port",
+                "-1",
+                "--amqp-port",
+                "-1",
                 "--ready-file",
                 ready.toString()));
         Process started = spawn(full);

@@ -1,0 +1,69 @@
+package io.millrace.broker.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which ports a broker opens for clients of Kafka and of RabbitMQ. */
+class ProtocolPortTest {
+    private static BrokerConfig config(String... settings) {
+        ConfigLoader loader = new ConfigLoader(2, 1L << 30).set("data-directory", "/data");
+        for (String setting : settings) {
+            loader.set(setting);
+        }
+        return loader.load();
+    }
+
+    private static ProtocolPort port(String protocol, String... settings) {
+        BrokerConfig config = config(settings);
+        return protocol.equals("kafka") ? config.kafka().port() : config.amqp().port();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"kafka,9092", "amqp,5672"})
+    void takesTheUsualPortOnLoopbackOnly(String protocol, int usual) {
+        ProtocolPort port = port(protocol, "listen.host=0.0.0.0", protocol + ".host=0.0.0.0");
+        assertThat(port).isEqualTo(new ProtocolPort("127.0.0.1", usual, false));
+        assertThat(port.isWanted(Security.OFF)).isTrue();
+        assertThat(port.isWanted(Security.ON)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kafka", "amqp"})
+    void leavesTheUsualPortFree(String protocol) {
+        assertThat(port(protocol, "listen.port=0").isWanted(Security.OFF)).isFalse();
+        assertThat(port(protocol, protocol + ".port=-1").isWanted(Security.OFF)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kafka", "amqp"})
+    void requiresAPortThatIsSet(String protocol) {
+        ProtocolPort port = port(protocol, protocol + ".port=7000", protocol + ".host=0.0.0.0");
+        assertThat(port).isEqualTo(new ProtocolPort("0.0.0.0", 7000, true));
+        assertThat(port.isWanted(Security.ON)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kafka", "amqp"})
+    void countsAnExposedPortWhenSecurityIsChosen(String protocol) {
+        assertThat(ContactHost.isLocal(config(protocol + ".port=7000"))).isTrue();
+        assertThat(ContactHost.isLocal(config(protocol + ".port=7000", protocol + ".host=0.0.0.0")))
+                .isFalse();
+    }
+
+    @Test
+    void givesAMemberOfAClusterNoUsualKafkaPort() {
+        assertThat(port("kafka", "cluster.seeds=127.0.0.1:7072")).isEqualTo(ProtocolPort.NONE);
+    }
+
+    @Test
+    void advertisesLoopbackForTheUsualKafkaPortAndOpensNoOutsidePort() {
+        BrokerConfig.Kafka kafka = config("listen.advertised-host=broker.example", "kafka.outside-port=9093")
+                .kafka();
+        assertThat(kafka.advertisedHost()).isEqualTo("127.0.0.1");
+        assertThat(kafka.outside().isOn()).isFalse();
+    }
+}
