@@ -1,6 +1,7 @@
 package io.millrace.broker;
 
 import io.millrace.broker.access.Access;
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.cluster.AtLeader;
@@ -127,6 +128,7 @@ final class CoreParts {
             BooleanSupplier isCurrent) {
         LongSupplier nanos = environment.nanos();
         BrokerConfig.Limits limits = config.limits();
+        Admission admission = admission(pools.timers());
         Partitions partitions = new Partitions(view::image, own.shards()::shard, routes(isCurrent));
         MetadataShard shared = metadata(local);
         ShardCommands toShards = commands(partitions);
@@ -217,6 +219,7 @@ final class CoreParts {
                         new QueueDispatch(partitions, pools.queues(), pools.readers(), environment.time(), nanos),
                         new DeadLetters(queues, partitions, plain, nanos)),
                 new MemoryBudget(limits.bytesInFlight()),
+                admission,
                 verification(toShards, pools.checks()),
                 erasures(toShards),
                 logins,
@@ -251,6 +254,16 @@ final class CoreParts {
                 null);
         joined.silentBrokers().listen(leaders::silent);
         return new Forwarding(self, leaders, environment.nanos());
+    }
+
+    private Admission admission(ScheduledExecutorService timers) {
+        BrokerConfig.Limits limits = config.limits();
+        // An eighth of the heap, if limits.bytes-in-flight has its default.
+        long queueBytes = limits.bytesInFlight() * 5 / 8;
+        Admission admission = new Admission(limits.bytesInFlight(), queueBytes, limits.stallTime());
+        long tick = Admission.TICK.toMillis();
+        var unused = timers.scheduleWithFixedDelay(admission::tick, tick, tick, TimeUnit.MILLISECONDS);
+        return admission;
     }
 
     private Verification verification(ShardCommands toShards, ExecutorService checks) {

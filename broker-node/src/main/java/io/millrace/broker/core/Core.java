@@ -1,5 +1,6 @@
 package io.millrace.broker.core;
 
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.group.GroupCore;
@@ -31,6 +32,7 @@ public record Core(
         GroupCore groups,
         QueueCore queues,
         MemoryBudget budget,
+        Admission admission,
         Verification verification,
         Erasures erasures,
         Logins logins,

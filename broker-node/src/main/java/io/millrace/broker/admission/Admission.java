@@ -1,0 +1,141 @@
+package io.millrace.broker.admission;
+
+import io.millrace.broker.access.Caller;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Grants the memory for requests, responses and deliveries of all protocols. Thread safe.
+ *
+ * <ul>
+ *   <li>Each {@link Lane} has a limit. A request for which there is too little memory waits, and holds no thread. A
+ *       front-end waits for one grant per connection or stream, and reads no further meanwhile.
+ *   <li>Small, medium and large requests wait in separate lines. Within a line users take turns; without logins,
+ *       addresses do.
+ *   <li>Small requests never wait for another client's network. Larger memory that does is reclaimed when others need
+ *       it: see {@link Upload} and {@link Grant#awaitClient}.
+ *   <li>No caller may wait for a grant while it holds another one of the same lane, unless that one is released
+ *       without its help.
+ * </ul>
+ */
+public final class Admission {
+    private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
+
+    /** The maximum size of a small request or response. A connection may hold one in each direction without a grant. */
+    public static final int SMALL_BYTES = 32 << 10;
+
+    /** The maximum size of a request before the login. It must hold a JWT with 200 groups. */
+    public static final int LOGIN_BYTES = 24 << 10;
+
+    /** The interval in which {@link #tick} is called. */
+    public static final Duration TICK = Duration.ofMillis(100);
+
+    private final Map<Lane, Account> accounts = new EnumMap<>(Lane.class);
+    private final LongAdder disconnects = new LongAdder();
+
+    /**
+     * @param bytesInFlight for complete requests and for responses, half each. Incomplete requests get as much as
+     *     complete ones
+     * @param queueBytes for the records that queues load and for their deliveries, half each
+     * @param stallTime for which a client may keep memory that others wait for
+     */
+    public Admission(long bytesInFlight, long queueBytes, Duration stallTime) {
+        for (Lane lane : Lane.values()) {
+            long shared = lane == Lane.QUEUE_READ || lane == Lane.SOCKET ? queueBytes : bytesInFlight;
+            accounts.put(lane, new Account(Math.max(1, shared / 2), stallTime));
+        }
+    }
+
+    /**
+     * Grants memory at once, on this thread, or later, when it is the request's turn. A request that is larger than
+     * the lane is granted when no other one of its size class holds memory.
+     *
+     * @param executor runs a later grant. {@code Runnable::run} means the thread that releases memory: {@code granted}
+     *     must then be short
+     * @param granted gets the grant; if a later call throws, the memory is released
+     * @return the same grant. Closing it cancels the wait; {@code granted} may still run if it was due already
+     */
+    public Grant admit(Caller caller, Lane lane, long bytes, Executor executor, Consumer<Grant> granted) {
+        return account(lane).admit(key(caller), bytes, executor, granted);
+    }
+
+    /**
+     * As {@link #admit}, for a read that can use any amount. It gets {@code bytes} while memory is plentiful, and less
+     * otherwise, down to {@link #SMALL_BYTES}. So it never waits for slow clients. {@link Grant#bytes} has the result.
+     */
+    public Grant admitUpTo(Caller caller, Lane lane, long bytes, Executor executor, Consumer<Grant> granted) {
+        Grant spare = bytes > SMALL_BYTES ? account(lane).trySpare(key(caller), SMALL_BYTES + 1, bytes) : null;
+        if (spare == null) {
+            return admit(caller, lane, Math.min(bytes, SMALL_BYTES), executor, granted);
+        }
+        granted.accept(spare);
+        return spare;
+    }
+
+    /** Grants memory if {@link #admit} would do so at once; null otherwise. */
+    public @Nullable Grant tryAdmit(Caller caller, Lane lane, long bytes) {
+        return account(lane).tryAdmit(key(caller), bytes);
+    }
+
+    /** Grants memory for optional work such as a cache, only while memory is plentiful; null otherwise. */
+    public @Nullable Grant trySpare(Caller caller, Lane lane, long bytes) {
+        return account(lane).trySpare(key(caller), bytes, bytes);
+    }
+
+    /**
+     * Begins to receive a request in the lane {@link Lane#RECEIVE}. Nothing is charged yet.
+     *
+     * @param disconnect as for {@link Grant#awaitClient}; it must cause the upload to be closed
+     */
+    public Upload receive(Caller caller, long announcedBytes, Consumer<String> disconnect) {
+        Grant grant = new Grant(account(Lane.RECEIVE), key(caller), Size.of(announcedBytes));
+        return new Upload(grant, announcedBytes, disconnect);
+    }
+
+    /** Disconnects the clients that have kept memory for too long. To be called with a delay of {@link #TICK}. */
+    public void tick() {
+        for (Account account : accounts.values()) {
+            for (Runnable disconnect : account.tick()) {
+                disconnects.increment();
+                try {
+                    disconnect.run();
+                } catch (RuntimeException e) {
+                    LOG.warn("Failed to disconnect a slow client", e);
+                }
+            }
+        }
+    }
+
+    private static String key(Caller caller) {
+        return caller.user().isEmpty() ? caller.address() : caller.user();
+    }
+
+    public long usedBytes(Lane lane) {
+        return account(lane).usedBytes();
+    }
+
+    public long limitBytes(Lane lane) {
+        return account(lane).limitBytes();
+    }
+
+    public int waiting(Lane lane) {
+        return account(lane).waiting();
+    }
+
+    /** Returns how many slow clients were disconnected. */
+    public long disconnects() {
+        return disconnects.sum();
+    }
+
+    private Account account(Lane lane) {
+        return Objects.requireNonNull(accounts.get(lane));
+    }
+}

@@ -1,0 +1,22 @@
+package io.millrace.broker.admission;
+
+/**
+ * A purpose of memory. Each lane has its own limit, so that consumers that do not read cannot block producers, and vice
+ * versa.
+ */
+public enum Lane {
+    /** Requests that have not arrived completely. They are in the network's buffers, outside the heap. */
+    RECEIVE,
+
+    /** Complete requests and their parsed forms, until they are answered. */
+    APPEND,
+
+    /** Responses, from the read until the socket has taken them. */
+    READ,
+
+    /** Records that queues have loaded. This memory never waits for a client. */
+    QUEUE_READ,
+
+    /** Deliveries of queues, until the socket has taken them. */
+    SOCKET
+}
