@@ -6,6 +6,7 @@ import io.millrace.amqp.route.Binding.Destination;
 import io.millrace.amqp.route.Exchange;
 import io.millrace.amqp.route.RouteTable;
 import io.millrace.amqp.route.RoutedMessage;
+import io.millrace.amqp.route.RoutingMemory;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Fields;
@@ -18,6 +19,7 @@ import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.FaultException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +57,10 @@ public final class AmqpExchanges {
 
     private ExchangeSet stored() {
         return core.partitions().image().exchanges(namespace);
+    }
+
+    private Collection<ExchangeSet> allStored() {
+        return core.partitions().image().namespaces().exchanges().values();
     }
 
     private String named(String exchange) {
@@ -145,8 +151,12 @@ public final class AmqpExchanges {
 
     // ---- changes
 
-    /** Declares an exchange, or checks that it exists as the client wants it. */
-    public CompletableFuture<?> declare(ClientMethod.ExchangeDeclare wanted) {
+    /**
+     * Declares an exchange, or checks that it exists as the client wants it.
+     *
+     * @param beforeCreation runs if the exchange does not exist, and throws to refuse it
+     */
+    public CompletableFuture<?> declare(ClientMethod.ExchangeDeclare wanted, Runnable beforeCreation) {
         String name = wanted.exchange();
         ExchangeEntry known = stored().get(name);
         if (wanted.passive()) {
@@ -178,7 +188,9 @@ public final class AmqpExchanges {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED, "invalid type for arg '" + ALTERNATE + "' in " + named(name));
         }
+        beforeCreation.run();
         return change(name, () -> {
+            RoutingMemory.check(allStored(), RoutingMemory.of(entry));
             try {
                 core.metadata().put(namespace, entry);
             } catch (FaultException e) {
@@ -260,6 +272,7 @@ public final class AmqpExchanges {
         }
         return change(method.destination(), () -> {
             if (method.isAdded()) {
+                RoutingMemory.check(allStored(), source == null ? 0 : RoutingMemory.of(source, binding));
                 core.metadata().bind(namespace, method.source(), binding);
             } else {
                 core.metadata().unbind(namespace, method.source(), binding);

@@ -97,16 +97,23 @@ public final class AmqpQueues {
         return queue;
     }
 
-    /** Declares a queue, and returns its figures. */
-    public CompletableFuture<Figures> declare(Wanted wanted, UUID connection) {
+    /**
+     * Declares a queue, and returns its figures.
+     *
+     * @param beforeCreation runs on any thread if the queue does not exist, and throws to refuse it
+     */
+    public CompletableFuture<Figures> declare(Wanted wanted, UUID connection, Runnable beforeCreation) {
         Declaration declaration =
                 Declaration.of(wanted.durable(), wanted.exclusive(), wanted.autoDelete(), wanted.arguments());
-        return inTurn(wanted.queue(), () -> declare(wanted.queue(), declaration, connection));
+        return inTurn(wanted.queue(), () -> declare(wanted.queue(), declaration, connection, beforeCreation));
     }
 
-    private CompletableFuture<Figures> declare(QualifiedName name, Declaration declaration, UUID connection) {
-        Supplier<CompletableFuture<Figures>> fresh =
-                () -> create(name, declaration, connection).thenApply(done -> new Figures(name.name(), 0, 0));
+    private CompletableFuture<Figures> declare(
+            QualifiedName name, Declaration declaration, UUID connection, Runnable beforeCreation) {
+        Supplier<CompletableFuture<Figures>> fresh = () -> {
+            beforeCreation.run();
+            return create(name, declaration, connection).thenApply(done -> new Figures(name.name(), 0, 0));
+        };
         AmqpQueue known = find(name);
         if (known == null) {
             return fresh.get();

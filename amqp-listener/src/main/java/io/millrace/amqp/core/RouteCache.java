@@ -5,6 +5,9 @@ import java.util.List;
 
 /** Remembers the last route of a channel, since most publishers repeat it. Used on the connection's event loop. */
 public final class RouteCache {
+    /** Larger routes are not kept, since a connection may have thousands of channels. */
+    private static final int MAX_QUEUES = 4;
+
     private final AmqpExchanges exchanges;
 
     private long version = -1;
@@ -23,7 +26,11 @@ public final class RouteCache {
         }
         long current = exchanges.version(); // first: the route is at least as new
         if (current != version || !name.equals(exchange) || !message.keys().equals(keys)) {
-            queues = exchanges.route(name, message);
+            List<AmqpQueue> found = exchanges.route(name, message);
+            if (found.size() > MAX_QUEUES || message.keys().size() > 1) {
+                return found;
+            }
+            queues = found;
             version = current;
             exchange = name;
             keys = message.keys();

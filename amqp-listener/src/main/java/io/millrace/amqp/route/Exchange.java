@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class Exchange {
     private final boolean isInternal;
     private final @Nullable String alternate;
-    private final Function<RoutedMessage, Collection<Destination>> search;
+    private final Function<Search, Collection<Destination>> matcher;
 
     /** The types of exchanges. */
     public enum Type {
@@ -51,7 +51,7 @@ public final class Exchange {
     public Exchange(Type type, boolean isInternal, @Nullable String alternate, List<Binding> bindings) {
         this.isInternal = isInternal;
         this.alternate = alternate;
-        this.search = switch (type) {
+        this.matcher = switch (type) {
             case DIRECT -> byKey(bindings);
             case FANOUT -> all(bindings);
             case TOPIC -> byPattern(bindings);
@@ -59,38 +59,40 @@ public final class Exchange {
         };
     }
 
-    private static Function<RoutedMessage, Collection<Destination>> byKey(List<Binding> bindings) {
+    private static Function<Search, Collection<Destination>> byKey(List<Binding> bindings) {
         Map<String, Set<Destination>> byKey = new LinkedHashMap<>();
         bindings.forEach(one ->
                 byKey.computeIfAbsent(one.key(), key -> new LinkedHashSet<>()).add(one.to()));
-        return message -> message.keys().size() == 1
-                ? byKey.getOrDefault(message.keys().get(0), Set.of())
-                : message.keys().stream()
+        return search -> search.keys().size() == 1
+                ? byKey.getOrDefault(search.keys().get(0), Set.of())
+                : search.keys().stream()
+                        .distinct()
                         .flatMap(key -> byKey.getOrDefault(key, Set.of()).stream())
                         .distinct()
                         .toList();
     }
 
-    private static Function<RoutedMessage, Collection<Destination>> all(List<Binding> bindings) {
+    private static Function<Search, Collection<Destination>> all(List<Binding> bindings) {
         List<Destination> all = bindings.stream().map(Binding::to).distinct().toList();
-        return message -> all;
+        return search -> all;
     }
 
-    private static Function<RoutedMessage, Collection<Destination>> byPattern(List<Binding> bindings) {
+    private static Function<Search, Collection<Destination>> byPattern(List<Binding> bindings) {
         TopicPattern patterns = TopicPattern.of(bindings);
-        return message -> {
+        return search -> {
             Set<Destination> found = new LinkedHashSet<>();
-            message.keys().forEach(key -> found.addAll(patterns.match(key)));
+            search.keys().forEach(key -> patterns.match(key, search, found));
             return found;
         };
     }
 
-    private static Function<RoutedMessage, Collection<Destination>> byHeaders(List<Binding> bindings) {
-        Map<Binding, HeaderMatch> matches = new LinkedHashMap<>();
-        bindings.forEach(one -> matches.put(one, new HeaderMatch(one.arguments())));
-        return message -> matches.entrySet().stream()
-                .filter(one -> one.getValue().matches(message.headers()))
-                .map(one -> one.getKey().to())
+    private static Function<Search, Collection<Destination>> byHeaders(List<Binding> bindings) {
+        List<Map.Entry<Destination, HeaderMatch>> matches = bindings.stream()
+                .map(one -> Map.entry(one.to(), new HeaderMatch(one.arguments())))
+                .toList();
+        return search -> matches.stream()
+                .filter(one -> one.getValue().matches(search))
+                .map(Map.Entry::getKey)
                 .distinct()
                 .toList();
     }
@@ -104,7 +106,8 @@ public final class Exchange {
         return alternate;
     }
 
-    Collection<Destination> route(RoutedMessage message) {
-        return search.apply(message);
+    Collection<Destination> route(Search search) {
+        search.spend(search.keys().size());
+        return matcher.apply(search);
     }
 }

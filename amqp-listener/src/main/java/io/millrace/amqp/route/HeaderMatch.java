@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The condition of a binding to a headers exchange. Numbers are compared by value, whatever their types. */
@@ -40,18 +39,19 @@ final class HeaderMatch {
         };
     }
 
-    boolean matches(Map<String, @Nullable Object> headers) {
+    boolean matches(Search search) {
+        search.spend(1 + wanted.size());
         return isAny
-                ? wanted.keySet().stream().anyMatch(name -> matches(name, headers))
-                : wanted.keySet().stream().allMatch(name -> matches(name, headers));
+                ? wanted.keySet().stream().anyMatch(name -> matches(name, search))
+                : wanted.keySet().stream().allMatch(name -> matches(name, search));
     }
 
-    private boolean matches(String name, Map<String, @Nullable Object> headers) {
+    private boolean matches(String name, Search search) {
         Object value = wanted.get(name);
-        return headers.containsKey(name) && (value == null || Objects.equals(value, comparable(headers.get(name))));
+        return search.hasHeader(name) && (value == null || value.equals(search.header(name)));
     }
 
-    private static @Nullable Object comparable(@Nullable Object value) {
+    static @Nullable Object comparable(@Nullable Object value) {
         if (value instanceof BigDecimal decimal) {
             return decimal.stripTrailingZeros();
         }

@@ -25,12 +25,15 @@ public record RouteTable(Map<String, Exchange> exchanges) {
     /**
      * Returns the names of the queues that a message belongs to, each one once. Queues that the default exchange finds
      * may not exist.
+     *
+     * @throws io.millrace.amqp.wire.AmqpException if the search is too expensive
      */
     public Set<String> route(String exchange, RoutedMessage message) {
         if (exchange.isEmpty()) {
             return new TreeSet<>(message.keys());
         }
         Set<String> queues = new TreeSet<>();
+        Search search = new Search(message);
         Set<String> seen = new HashSet<>();
         Deque<String> open = new ArrayDeque<>(List.of(exchange));
         while (!open.isEmpty()) {
@@ -39,7 +42,7 @@ public record RouteTable(Map<String, Exchange> exchanges) {
             if (next == null) {
                 continue;
             }
-            Collection<Destination> found = next.route(message);
+            Collection<Destination> found = next.route(search);
             String alternate = next.alternate();
             if (found.isEmpty() && alternate != null) {
                 open.add(alternate);

@@ -15,9 +15,11 @@ import org.jspecify.annotations.Nullable;
  * patterns that match its beginning, not with their number.
  */
 final class TopicPattern {
-    private final Map<String, TopicPattern> next = new HashMap<>();
-    private final Set<Destination> destinations = new LinkedHashSet<>();
     private final boolean isRepeated;
+
+    // Most nodes have one successor and no destination. They get no mutable collections, which are larger.
+    private Map<String, TopicPattern> next = Map.of();
+    private Set<Destination> destinations = Set.of();
 
     private TopicPattern(boolean isRepeated) {
         this.isRepeated = isRepeated;
@@ -28,22 +30,42 @@ final class TopicPattern {
         for (Binding binding : bindings) {
             TopicPattern end = root;
             for (String word : words(binding.key())) {
-                end = end.next.computeIfAbsent(word, any -> new TopicPattern(word.equals("#")));
+                end = end.successor(word);
+            }
+            if (end.destinations.isEmpty()) {
+                end.destinations = new LinkedHashSet<>(2);
             }
             end.destinations.add(binding.to());
         }
         return root;
     }
 
+    private TopicPattern successor(String word) {
+        TopicPattern known = next.get(word);
+        if (known != null) {
+            return known;
+        }
+        TopicPattern added = new TopicPattern(word.equals("#"));
+        if (next.isEmpty()) {
+            next = Map.of(word, added);
+        } else {
+            next = next.size() == 1 ? new HashMap<>(next) : next;
+            next.put(word, added);
+        }
+        return added;
+    }
+
     private static List<String> words(String key) {
         return key.isEmpty() ? List.of() : List.of(key.split("\\.", -1));
     }
 
-    /** Returns the destinations of all patterns that match a routing key. */
-    Set<Destination> match(String key) {
+    /** Adds the destinations of all patterns that match a routing key to {@code found}. */
+    void match(String key, Search search, Set<Destination> found) {
+        search.spend(key.length());
         Set<TopicPattern> reached = new HashSet<>();
         reach(this, reached);
         for (String word : words(key)) {
+            search.spend(reached.size());
             Set<TopicPattern> further = new HashSet<>();
             for (TopicPattern each : reached) {
                 if (each.isRepeated) {
@@ -56,9 +78,10 @@ final class TopicPattern {
             }
             reached = further;
         }
-        Set<Destination> found = new LinkedHashSet<>();
-        reached.forEach(each -> found.addAll(each.destinations));
-        return found;
+        for (TopicPattern each : reached) {
+            search.spend(1 + each.destinations.size());
+            found.addAll(each.destinations);
+        }
     }
 
     /** Adds a place in the patterns, and those behind it that need no further word. */

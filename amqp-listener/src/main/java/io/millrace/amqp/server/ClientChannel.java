@@ -141,7 +141,7 @@ final class ClientChannel {
         for (QueueWorker worker : messages.workers()) {
             if (!connection
                     .caller()
-                    .may(Operation.READ, Resource.queue(worker.queue().name()))) {
+                    .mayOrReport(Operation.READ, Resource.queue(worker.queue().name()))) {
                 subscriptions.ended(worker);
                 gets.ended(worker);
                 messages.revoke(worker);

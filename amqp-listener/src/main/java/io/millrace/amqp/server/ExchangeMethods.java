@@ -5,6 +5,7 @@ import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Frame;
 import io.millrace.amqp.wire.ServerMethod;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -17,9 +18,14 @@ record ExchangeMethods(Connection connection, int channel, UnaryOperator<String>
     boolean receive(Frame.OfMethod called) {
         AmqpExchanges exchanges = connection.exchanges();
         if (called.method() instanceof ClientMethod.ExchangeDeclare declare) {
-            call(called.id(), exchanges.declare(declare), declare.noWait(), ServerMethod.exchangeDeclareOk());
+            Runnable beforeCreation = () -> Rights.check(connection.caller(), Rights.ofCreation(declare));
+            call(
+                    called,
+                    () -> exchanges.declare(declare, beforeCreation),
+                    declare.noWait(),
+                    ServerMethod.exchangeDeclareOk());
         } else if (called.method() instanceof ClientMethod.ExchangeDelete delete) {
-            call(called.id(), exchanges.delete(delete), delete.noWait(), ServerMethod.exchangeDeleteOk());
+            call(called, () -> exchanges.delete(delete), delete.noWait(), ServerMethod.exchangeDeleteOk());
         } else if (called.method() instanceof ClientMethod.Bind bind) {
             ClientMethod.Bind full = bind.isQueue() ? complete(bind) : bind;
             exchanges.checkBind(full);
@@ -29,7 +35,7 @@ record ExchangeMethods(Connection connection, int channel, UnaryOperator<String>
                         .queues()
                         .get(connection.caller().qualify(full.destination()), connection.id());
             }
-            call(called.id(), exchanges.bind(full), bind.noWait(), ServerMethod.bindOk(bind));
+            call(called, () -> exchanges.bind(full), bind.noWait(), ServerMethod.bindOk(bind));
         } else {
             return false;
         }
@@ -43,11 +49,13 @@ record ExchangeMethods(Connection connection, int channel, UnaryOperator<String>
         return new ClientMethod.Bind(true, bind.isAdded(), queue, bind.source(), key, bind.noWait(), bind.arguments());
     }
 
-    private void call(int method, CompletableFuture<?> change, boolean noWait, ServerMethod reply) {
+    private void call(Frame.OfMethod called, Supplier<CompletableFuture<?>> work, boolean noWait, ServerMethod reply) {
+        CompletableFuture<?> change = Rights.audited(
+                connection.caller(), called.method(), named, () -> work.get().thenApply(done -> true));
         if (change.isDone() && !change.isCompletedExceptionally()) {
             answer(noWait, reply);
         } else {
-            connection.await(channel, method, "", change, done -> answer(noWait, reply));
+            connection.await(channel, called.id(), "", change, done -> answer(noWait, reply));
         }
     }
 

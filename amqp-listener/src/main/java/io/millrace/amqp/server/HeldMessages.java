@@ -103,7 +103,10 @@ final class HeldMessages {
         if (uncommitted == null) {
             how.accept(held(unacked.take(tag, multiple)));
         } else {
-            uncommitted.add(new Uncommitted(unacked.takeTagged(tag, multiple), how));
+            Map<Long, Held> taken = unacked.takeTagged(tag, multiple);
+            if (!taken.isEmpty()) {
+                uncommitted.add(new Uncommitted(taken, how));
+            }
         }
     }
 

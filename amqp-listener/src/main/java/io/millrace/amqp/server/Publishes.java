@@ -285,7 +285,7 @@ final class Publishes {
     }
 
     private Properties properties(ContentAssembly.Content content) {
-        Properties read = Properties.read(content.properties());
+        Properties read = Properties.readPublished(content.properties());
         String expiration = read.expiration();
         if (expiration != null && !expiration.matches("[0-9]{1,18}")) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid expiration '" + expiration + "'");

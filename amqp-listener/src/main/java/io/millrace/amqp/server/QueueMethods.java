@@ -6,6 +6,7 @@ import io.millrace.amqp.core.Replies;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Frame;
 import io.millrace.amqp.wire.ServerMethod;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.name.QualifiedName;
 import java.nio.ByteBuffer;
 import java.util.Base64;
@@ -43,10 +44,10 @@ final class QueueMethods {
     /** Returns whether the method belongs here. */
     boolean receive(Frame.OfMethod called) {
         if (called.method() instanceof ClientMethod.QueueDeclare declare) {
-            declare(called.id(), declare);
+            declare(called, declare);
         } else if (called.method() instanceof ClientMethod.QueuePurge purge) {
             String queue = named(purge.queue());
-            call(called.id(), queue, () -> queues.purge(qualify(queue), connection.id()), count -> {
+            call(called, queue, () -> queues.purge(qualify(queue), connection.id()), count -> {
                 if (!purge.noWait()) {
                     connection.send(channel, ServerMethod.purgeOk(count));
                 }
@@ -54,7 +55,7 @@ final class QueueMethods {
         } else if (called.method() instanceof ClientMethod.QueueDelete delete) {
             String queue = named(delete.queue());
             call(
-                    called.id(),
+                    called,
                     queue,
                     () -> queues.delete(qualify(queue), connection.id(), delete.ifUnused(), delete.ifEmpty()),
                     count -> {
@@ -68,7 +69,7 @@ final class QueueMethods {
         return true;
     }
 
-    private void declare(int method, ClientMethod.QueueDeclare declare) {
+    private void declare(Frame.OfMethod called, ClientMethod.QueueDeclare declare) {
         String queue = !declare.queue().isEmpty() ? declare.queue() : declare.passive() ? named("") : newName();
         Consumer<Figures> declared = figures -> {
             last = queue;
@@ -77,16 +78,23 @@ final class QueueMethods {
             }
         };
         if (declare.passive()) {
-            call(method, queue, () -> queues.figures(qualify(queue), connection.id()), declared);
+            call(called, queue, () -> queues.figures(qualify(queue), connection.id()), declared);
         } else {
             AmqpQueues.Wanted wanted = new AmqpQueues.Wanted(
                     qualify(queue), declare.durable(), declare.exclusive(), declare.autoDelete(), declare.arguments());
-            call(method, queue, () -> queues.declare(wanted, connection.id()), declared);
+            Caller caller = connection.caller();
+            Runnable beforeCreation = () -> Rights.check(caller, Rights.ofCreation(declare));
+            call(called, queue, () -> queues.declare(wanted, connection.id(), beforeCreation), declared);
         }
     }
 
-    private <T> void call(int method, String queue, Supplier<CompletableFuture<T>> work, Consumer<T> then) {
-        connection.await(channel, method, queue, settled.get().thenCompose(done -> work.get()), then);
+    private <T> void call(Frame.OfMethod called, String queue, Supplier<CompletableFuture<T>> work, Consumer<T> then) {
+        CompletableFuture<T> result = Rights.audited(
+                connection.caller(),
+                called.method(),
+                this::named,
+                () -> settled.get().thenCompose(done -> work.get()));
+        connection.await(channel, called.id(), queue, result, then);
     }
 
     private QualifiedName qualify(String queue) {

@@ -80,25 +80,31 @@ final class Subscriptions implements QueueWorker.Client {
             return;
         }
         common = qos.prefetchCount();
-        for (Subscription subscription : List.copyOf(byWorker.values())) {
+        List<Subscription> counted = new ArrayList<>();
+        for (Subscription subscription : byWorker.values()) {
             if (common > 0 && subscription.count()) {
                 subscription.worker().drain(); // it has credit for more messages than fit
             } else {
-                fill(subscription);
+                counted.add(subscription);
             }
+        }
+        int room = room();
+        for (Subscription subscription : counted) {
+            room = fill(subscription, room);
         }
     }
 
     /** Uses the room that a consumer has left. With a common limit the others are the first to get it. */
     private void room(Subscription left) {
+        int room = room();
         if (common > 0) {
             for (Subscription each : List.copyOf(byWorker.values())) {
                 if (each != left) {
-                    fill(each);
+                    room = fill(each, room);
                 }
             }
         }
-        fill(left);
+        fill(left, room);
     }
 
     private int room() {
@@ -255,20 +261,30 @@ final class Subscriptions implements QueueWorker.Client {
         }
     }
 
-    /** Sends a consumer with a prefetch what it has room for, and asks the queue for more. */
-    void fill(Subscription subscription) {
+    private void fill(Subscription subscription) {
+        fill(subscription, room());
+    }
+
+    /**
+     * Sends a consumer with a prefetch what it has room for, and asks the queue for more.
+     *
+     * @param room what the channel's common limit allows
+     * @return the room that is left
+     */
+    private int fill(Subscription subscription, int room) {
         ReadAhead<Arrived> ahead = subscription.ahead();
         if (ahead == null || isEnded || subscription.isOver()) {
-            return;
+            return room;
         }
-        List<Arrived> next = ahead.next(nanos(), room());
+        List<Arrived> next = ahead.next(nanos(), room);
+        int left = room - next.size();
         if (!next.isEmpty()) {
             send(subscription, next);
         }
         if (ahead.isLate(nanos())) {
             giveBackWaiting(subscription);
         }
-        int wanted = cancelled.contains(subscription) ? 0 : ahead.wanted(room());
+        int wanted = cancelled.contains(subscription) ? 0 : ahead.wanted(left);
         if (wanted > 0) {
             subscription.worker().credit(wanted, 0);
         }
@@ -277,6 +293,7 @@ final class Subscriptions implements QueueWorker.Client {
                     .loop()
                     .schedule(() -> look(subscription), ReadAhead.PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
         }
+        return left;
     }
 
     private void look(Subscription subscription) {

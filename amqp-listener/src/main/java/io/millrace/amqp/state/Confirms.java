@@ -1,26 +1,24 @@
 package io.millrace.amqp.state;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Set;
 
-/** The publisher confirms of a channel: its messages are numbered from 1, and confirmed as they are stored. */
+/**
+ * The publisher confirms of a channel: its messages are numbered from 1, and confirmed as they are stored. A message
+ * takes no memory or time after its confirm, even while an earlier one is still open.
+ */
 public final class Confirms {
-    private enum State {
-        STORED,
-        REFUSED,
-        TOLD
-    }
+    /** The messages without a result, in ascending order. */
+    private final Set<Long> open = new LinkedHashSet<>();
 
-    /** The results above {@link #storedTo}. */
-    private final SortedMap<Long, State> results = new TreeMap<>();
+    // The results since the last call of take():
+    private List<Long> stored = new ArrayList<>();
+    private List<Confirm> refused = new ArrayList<>();
 
     private long last;
-    private long toldTo;
-
-    /** The messages after {@link #toldTo} up to this one are stored. Most results arrive in order, and only raise it. */
-    private long storedTo;
 
     /**
      * A confirm for the client.
@@ -31,47 +29,31 @@ public final class Confirms {
 
     /** Returns the number of the next message. */
     public long next() {
-        return ++last;
+        open.add(++last);
+        return last;
     }
 
     public void done(long number, boolean isStored) {
-        if (isStored && number == storedTo + 1 && results.isEmpty()) {
-            storedTo++;
+        open.remove(number);
+        if (isStored) {
+            stored.add(number);
         } else {
-            results.put(number, isStored ? State.STORED : State.REFUSED);
+            refused.add(new Confirm(number, false, false));
         }
     }
 
     /** Returns the confirms that are due. Refusals come first, since a confirm of several messages may pass them. */
     public List<Confirm> take() {
-        List<Confirm> due = new ArrayList<>();
-        results.replaceAll((number, state) -> {
-            if (state == State.REFUSED) {
-                due.add(new Confirm(number, false, false));
-                return State.TOLD;
-            }
-            return state;
-        });
-        long lastStored = storedTo;
-        long stored = storedTo - toldTo;
-        toldTo = storedTo;
-        while (!results.isEmpty() && results.firstKey() == toldTo + 1) {
-            toldTo++;
-            if (results.remove(toldTo) == State.STORED) {
-                lastStored = toldTo;
-                stored++;
-            }
+        List<Confirm> due = refused;
+        Collections.sort(stored);
+        long firstOpen = open.isEmpty() ? last + 1 : open.iterator().next();
+        int joined = -Collections.binarySearch(stored, firstOpen) - 1;
+        if (joined > 0) {
+            due.add(new Confirm(stored.get(joined - 1), joined > 1, true));
         }
-        storedTo = toldTo;
-        if (stored > 0) {
-            due.add(new Confirm(lastStored, stored > 1, true));
-        }
-        results.replaceAll((number, state) -> {
-            if (state == State.STORED) {
-                due.add(new Confirm(number, false, true));
-            }
-            return State.TOLD;
-        });
+        stored.subList(joined, stored.size()).forEach(number -> due.add(new Confirm(number, false, true)));
+        stored = new ArrayList<>();
+        refused = new ArrayList<>();
         return due;
     }
 }

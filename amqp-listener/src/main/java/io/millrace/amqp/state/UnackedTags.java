@@ -15,8 +15,7 @@ import java.util.TreeMap;
  * @param <T> what is known of a message
  */
 public final class UnackedTags<T> {
-    /** In the order of the tags. */
-    private final Map<Long, T> unacked = new LinkedHashMap<>();
+    private final Map<Long, T> unacked = new TreeMap<>();
 
     private long last;
 
@@ -79,10 +78,7 @@ public final class UnackedTags<T> {
 
     /** Adds messages again that were taken. */
     public void restore(Map<Long, T> taken) {
-        Map<Long, T> all = new TreeMap<>(unacked);
-        all.putAll(taken);
-        unacked.clear();
-        unacked.putAll(all);
+        unacked.putAll(taken);
     }
 
     public List<T> takeAll() {

@@ -4,10 +4,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * is allocated.
  */
 public final class Fields {
-    private static final int MOST_NESTED = 32;
     private static final int LONGEST_SHORT_STRING = 255;
 
     private Fields() {}
@@ -30,7 +27,7 @@ public final class Fields {
         return new AmqpException(ReplyCode.SYNTAX_ERROR, what);
     }
 
-    private static void require(ByteBuf in, long bytes) {
+    static void require(ByteBuf in, long bytes) {
         if (bytes > in.readableBytes()) {
             throw damaged("a field has " + bytes + " bytes, and " + in.readableBytes() + " are left");
         }
@@ -71,83 +68,13 @@ public final class Fields {
         return bytes;
     }
 
-    private static String string(ByteBuf in, long length) {
+    static String string(ByteBuf in, long length) {
         return length == 0 ? "" : new String(bytes(in, length), StandardCharsets.UTF_8);
     }
 
-    /** Reads a table, in the order of its fields. */
+    /** Reads the table of a method, in the order of its fields. */
     static Map<String, @Nullable Object> table(ByteBuf in) {
-        return table(in, 0);
-    }
-
-    private static Map<String, @Nullable Object> table(ByteBuf in, int depth) {
-        long length = longInt(in);
-        require(in, length);
-        return fields(in.readSlice((int) length), depth);
-    }
-
-    /** Reads the fields of a table without its length, up to the end of the buffer. */
-    static Map<String, @Nullable Object> fields(ByteBuf in) {
-        return fields(in, 0);
-    }
-
-    private static Map<String, @Nullable Object> fields(ByteBuf in, int depth) {
-        if (depth > MOST_NESTED) {
-            throw damaged("tables are nested more than " + MOST_NESTED + " deep");
-        }
-        Map<String, @Nullable Object> table = new LinkedHashMap<>();
-        while (in.isReadable()) {
-            table.put(shortString(in), value(in, depth));
-        }
-        return table;
-    }
-
-    /** Reads the type and the value of a field. */
-    static @Nullable Object value(ByteBuf in) {
-        return value(in, 0);
-    }
-
-    private static @Nullable Object value(ByteBuf in, int depth) {
-        char type = (char) octet(in);
-        return switch (type) {
-            case 't' -> octet(in) != 0;
-            case 'b' -> (byte) octet(in);
-            case 'B' -> (short) octet(in);
-            case 's' -> (short) shortInt(in);
-            case 'u' -> shortInt(in);
-            case 'I' -> (int) longInt(in);
-            case 'i' -> longInt(in);
-            case 'l', 'L' -> longLong(in);
-            case 'f' -> Float.intBitsToFloat((int) longInt(in));
-            case 'd' -> Double.longBitsToDouble(longLong(in));
-            case 'D' -> {
-                int scale = octet(in);
-                int unscaled = (int) longInt(in);
-                yield new BigDecimal(BigInteger.valueOf(unscaled), scale);
-            }
-            case 'S' -> string(in, longInt(in));
-            case 'x' -> longString(in);
-            case 'T' -> Instant.ofEpochSecond(longLong(in) & 0xFF_FFFF_FFFFL);
-            case 'F' -> table(in, depth + 1);
-            case 'A' -> {
-                long length = longInt(in);
-                require(in, length);
-                yield array(in.readSlice((int) length), depth + 1);
-            }
-            case 'V' -> null;
-            default -> throw damaged("a table has a value of the unknown type " + (int) type);
-        };
-    }
-
-    private static List<@Nullable Object> array(ByteBuf in, int depth) {
-        if (depth > MOST_NESTED) {
-            throw damaged("arrays are nested more than " + MOST_NESTED + " deep");
-        }
-        List<@Nullable Object> values = new ArrayList<>();
-        while (in.isReadable()) {
-            values.add(value(in, depth));
-        }
-        return values;
+        return new TableReader(TableReader.MAX_ARGUMENTS).table(in);
     }
 
     // ---- writing
@@ -197,7 +124,7 @@ public final class Fields {
 
     /** Returns the table that {@link #sorted} wrote. */
     public static Map<String, @Nullable Object> ofSorted(byte[] bytes) {
-        return fields(Unpooled.wrappedBuffer(bytes));
+        return TableReader.ofStored().fields(Unpooled.wrappedBuffer(bytes));
     }
 
     private static void writeValue(ByteBuf out, @Nullable Object value) {

@@ -10,11 +10,12 @@ public record Login(String name, String password) {
     /** Reads the login of a mechanism; null: the mechanism is unknown, or the login is malformed. */
     public static @Nullable Login of(String mechanism, byte[] response) {
         if (mechanism.equals("PLAIN")) {
-            String[] parts = new String(response, StandardCharsets.UTF_8).split("\0", -1);
+            String[] parts = new String(response, StandardCharsets.UTF_8).split("\0", 4);
             return parts.length == 3 ? new Login(parts[1], parts[2]) : null;
         }
         if (mechanism.equals("AMQPLAIN")) {
-            Map<String, @Nullable Object> table = Fields.fields(Unpooled.wrappedBuffer(response));
+            Map<String, @Nullable Object> table =
+                    new TableReader(TableReader.MAX_ARGUMENTS).fields(Unpooled.wrappedBuffer(response));
             return table.get("LOGIN") instanceof String name && table.get("PASSWORD") instanceof String password
                     ? new Login(name, password)
                     : null;

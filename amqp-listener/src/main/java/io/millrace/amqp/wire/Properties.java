@@ -26,11 +26,24 @@ public record Properties(
     private static final int CLUSTER_ID = 2;
 
     /**
-     * Reads all properties of a content header, and so checks them.
+     * Reads and checks the properties that a publisher has sent.
+     *
+     * @throws AmqpException if they are damaged, or have too many headers
+     */
+    public static Properties readPublished(byte[] bytes) {
+        return read(bytes, new TableReader(TableReader.MAX_HEADERS));
+    }
+
+    /**
+     * Reads and checks the properties of a stored message.
      *
      * @throws AmqpException if they are damaged
      */
     public static Properties read(byte[] bytes) {
+        return read(bytes, TableReader.ofStored());
+    }
+
+    private static Properties read(byte[] bytes, TableReader tables) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
         int flags = Fields.shortInt(in);
         int priority = -1;
@@ -42,7 +55,7 @@ public record Properties(
                 continue;
             }
             switch (bit) {
-                case HEADERS -> headers = Fields.table(in);
+                case HEADERS -> headers = tables.table(in);
                 case PRIORITY -> priority = Fields.octet(in);
                 case EXPIRATION -> expiration = Fields.shortString(in);
                 case USER_ID -> userId = Fields.shortString(in);
@@ -55,13 +68,17 @@ public record Properties(
         return new Properties(priority, expiration, userId, headers);
     }
 
+    /** Returns the properties without the parsed headers, which are large and are only needed for routing. */
+    public Properties withoutHeaders() {
+        return headers.isEmpty() ? this : new Properties(priority, expiration, userId, Map.of());
+    }
+
     private static boolean has(int flags, int bit) {
         return (flags >> bit & 1) != 0;
     }
 
     private static void skip(int bit, ByteBuf in) {
         switch (bit) {
-            case HEADERS -> Fields.table(in);
             case DELIVERY_MODE, PRIORITY -> Fields.octet(in);
             case TIMESTAMP -> Fields.longLong(in);
             default -> Fields.shortString(in);
@@ -112,7 +129,7 @@ public record Properties(
         while (in.isReadable()) {
             int start = in.readerIndex();
             String name = Fields.shortString(in);
-            Fields.value(in);
+            TableReader.ofStored().value(in);
             if (!set.containsKey(name) && !removed.contains(name)) {
                 out.writeBytes(in, start, in.readerIndex() - start);
             }

@@ -1,10 +1,12 @@
 package io.millrace.amqp.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.amqp.route.Binding.Destination;
 import io.millrace.testing.Seeds;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -58,6 +60,15 @@ final class RouteTableTest {
     }
 
     @Test
+    void refusesAMessageWhoseKeysTimesPatternsAreTooMuchWork() {
+        RouteTable table = topic("#.".repeat(120) + "z");
+        String key = "a.".repeat(120) + "z";
+        assertThat(table.route("x", key(key, key))).hasSize(1);
+        assertThatThrownBy(() -> table.route("x", new RoutedMessage(Collections.nCopies(500, key), Map.of())))
+                .hasMessageContaining("routing the message takes more than");
+    }
+
+    @Test
     void headersMatchAllOrAny() {
         Map<String, @Nullable Object> all = Map.of("n", 1, "s", "x", "x-own", 2);
         assertThat(matches(all, Map.of("n", 1L, "s", "x", "more", true))).isTrue();
@@ -77,7 +88,7 @@ final class RouteTableTest {
     }
 
     private static boolean matches(Map<String, @Nullable Object> wanted, Map<String, @Nullable Object> headers) {
-        return new HeaderMatch(wanted).matches(headers);
+        return new HeaderMatch(wanted).matches(new Search(new RoutedMessage(List.of(""), headers)));
     }
 
     @Test

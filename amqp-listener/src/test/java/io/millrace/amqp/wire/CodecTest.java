@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -266,6 +267,20 @@ final class CodecTest {
         }
         table.writeInt(0);
         assertThatThrownBy(() -> Fields.table(table)).isInstanceOf(AmqpException.class);
+    }
+
+    @Test
+    void tablesHaveAMaximumNumberOfValuesOnArrivalOnly() throws IOException {
+        byte[] allowed = Properties.ofHeaders(Map.of("list", Collections.nCopies(16_383, true)));
+        byte[] tooMany = Properties.ofHeaders(Map.of("list", Collections.nCopies(16_384, true)));
+        assertThat(Properties.readPublished(allowed).headers()).containsKey("list");
+        assertThatThrownBy(() -> Properties.readPublished(tooMany)).hasMessageContaining("more than 16384 values");
+        assertThat(Properties.read(tooMany).headers()).containsKey("list");
+
+        AMQP.Queue.Declare declare = new AMQP.Queue.Declare.Builder()
+                .arguments(Map.of("list", Collections.nCopies(1_024, true)))
+                .build();
+        assertThatThrownBy(() -> read(declare)).hasMessageContaining("more than 1024 values");
     }
 
     /** Whatever arrives, it is a frame, incomplete, or an error of the protocol. */
