@@ -8,8 +8,24 @@ import io.millrace.record.RecordHeader;
  *
  * @param attempt number of deliveries, including this one
  * @param lastReason the reason of the last settlement; empty: none
+ * @param memory to be closed when the socket has taken the message, or when it is dropped
  */
-public record Delivery(int partition, LogRecord record, int attempt, int failures, String lastReason) {
+public record Delivery(
+        int partition, LogRecord record, int attempt, int failures, String lastReason, Reservation memory) {
+    /** The estimated memory of the objects of a record, and of each of its headers. */
+    public static final int OBJECT_BYTES = 100;
+
+    /** Creates a delivery that holds no memory. */
+    public Delivery(int partition, LogRecord record, int attempt, int failures, String lastReason) {
+        this(partition, record, attempt, failures, lastReason, Reservation.NONE);
+    }
+
+    /** Returns the approximate size of a record in memory. */
+    public static int memoryOf(LogRecord record) {
+        long objects = 1L + record.headers().size();
+        return (int) Math.min(Integer.MAX_VALUE, sizeOf(record) + objects * OBJECT_BYTES);
+    }
+
     /** Returns the approximate size of a record on the wire. */
     public static int sizeOf(LogRecord record) {
         byte[] key = record.key();

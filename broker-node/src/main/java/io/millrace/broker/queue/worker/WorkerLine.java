@@ -5,7 +5,16 @@ import java.util.List;
 
 /** Receives the deliveries and notifications for a worker. Called on the queues' thread: must not block. */
 public interface WorkerLine {
-    /** @param asOfPing the last ping that was read before the leases began */
+    /** Returns where the memory for deliveries comes from: the same window on each call. */
+    default DeliveryWindow window() {
+        return DeliveryWindow.UNLIMITED;
+    }
+
+    /**
+     * Takes messages for the worker. The line closes the {@link Delivery#memory} of each, once it is sent or dropped.
+     *
+     * @param asOfPing the last ping that was read before the leases began
+     */
     void deliver(long asOfPing, List<Delivery> deliveries);
 
     /**
