@@ -132,8 +132,10 @@ public final class PartitionReader {
             try {
                 try {
                     Place from = place(first, extents.get(0), offset);
-                    return !takesLong && isLonger(extents.get(0), from, maxBytes)
-                            ? new ReadBatches(ByteBuffer.allocate(0), offset, PartitionTable.status(partition))
+                    int withheld = takesLong ? 0 : sizeIfLonger(extents.get(0), from, maxBytes);
+                    return withheld > 0
+                            ? new ReadBatches(
+                                    ByteBuffer.allocate(0), offset, PartitionTable.status(partition), withheld)
                             : read(extents, bytes, first, from, offset, maxBytes);
                 } catch (DamageException e) {
                     if (e.damage().to() > offset) {
@@ -147,10 +149,11 @@ public final class PartitionReader {
             }
         }
 
-        /** Returns whether the batch at a boundary is larger than {@code bytes}. Reads only its header. */
-        private boolean isLonger(ExtentRow row, Place place, int bytes) throws DamageException {
-            return row.length() - place.position() > bytes
-                    && new ExtentReader(shardLog, row, epochs).sizeAt(place) > bytes;
+        /** Returns the size of the batch at a boundary if it exceeds {@code bytes}; else 0. Reads only its header. */
+        private int sizeIfLonger(ExtentRow row, Place place, int bytes) throws DamageException {
+            int size =
+                    row.length() - place.position() > bytes ? new ExtentReader(shardLog, row, epochs).sizeAt(place) : 0;
+            return size > bytes ? size : 0;
         }
 
         /** Records the damage, and returns it as a fault. */
