@@ -10,6 +10,7 @@ import io.millrace.error.FaultException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
@@ -27,16 +28,46 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
     private static final Logger LOG = LoggerFactory.getLogger(SingleBrokerBootstrap.class);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final long RETRY_MILLIS = 100;
+    private static final Set<ErrorCode> TRANSIENT = Set.of(
+            ErrorCode.NOT_LEADER, ErrorCode.SHARD_UNAVAILABLE, ErrorCode.UNKNOWN_OUTCOME, ErrorCode.DEADLINE_EXCEEDED);
 
     /** Waits for the metadata's leader and the logs; in a new cluster, writes the metadata's first entries. */
     void form(MetadataShard metadata, UUID clusterId, int broker, SortedSet<Integer> shards) {
         awaitLeader();
         awaitLogs(shards);
-        if (metadata.image().clusterId() == null) {
-            writeFirstEntry(metadata, clusterId, broker, shards);
-        }
-        if (metadata.image().brokers().isEmpty()) { // before it registers, a broker has served no client
-            metadata.raiseFormats(Formats.NEWEST);
+        retry(nanos, () -> {
+            awaitLeader();
+            if (metadata.image().clusterId() == null) {
+                writeFirstEntry(metadata, clusterId, broker, shards);
+            }
+            if (metadata.image().brokers().isEmpty()) { // before it registers, a broker has served no client
+                metadata.raiseFormats(Formats.NEWEST);
+            }
+        });
+    }
+
+    /**
+     * Runs a change of the metadata, and repeats it for up to 30 s while it fails for lack of a leader or with an unknown
+     * outcome. The change must be idempotent.
+     */
+    static void retry(LongSupplier nanos, Runnable change) {
+        long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
+        while (true) {
+            try {
+                change.run();
+                return;
+            } catch (FaultException e) {
+                if (!TRANSIENT.contains(e.fault().code()) || nanos.getAsLong() - deadline >= 0) {
+                    throw e;
+                }
+                LOG.info("A metadata change of the start failed, and is retried: {}", e.fault());
+            }
+            try {
+                Thread.sleep(RETRY_MILLIS);
+            } catch (InterruptedException e) {
+                throw cutOff("shard/0", e);
+            }
         }
     }
 

@@ -16,6 +16,7 @@ final class RatisSettings {
     static final int MAX_BODY_BYTES = 128 << 10;
 
     private static final SizeInBytes MIB = SizeInBytes.valueOf("1MB");
+    private static final TimeDuration NEVER = TimeDuration.valueOf(36_500, TimeUnit.DAYS);
 
     private RatisSettings() {}
 
@@ -101,7 +102,10 @@ final class RatisSettings {
         // replicas were down and the first one returned, the replica with the longest log delayed the election that
         // long.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(1));
-        RaftServerConfigKeys.setSleepDeviationThreshold(properties, seconds(1));
+        // After a longer pause of the JVM, Ratis makes every leader step down. A single voter cannot have been
+        // replaced,
+        // and stepping down would only fail the appends in flight. So a standalone broker ignores pauses.
+        RaftServerConfigKeys.setSleepDeviationThreshold(properties, alone ? NEVER : seconds(1));
         // By default a pause of a minute, for example of a suspended machine, closes the server permanently.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(1, TimeUnit.HOURS));
     }

@@ -80,13 +80,21 @@ class RatisSettingsTest {
     }
 
     @Test
+    void stepsDownAfterAPauseOnlyInACluster() {
+        assertThat(RaftServerConfigKeys.sleepDeviationThreshold(properties).toLong(TimeUnit.DAYS))
+                .isGreaterThan(365);
+        RaftProperties amongOthers =
+                RatisSettings.properties(RatisConfig.member(new UUID(1, 2), 4, 2, "127.0.0.1", 0, () -> 0));
+        assertThat(millis(RaftServerConfigKeys.sleepDeviationThreshold(amongOthers)))
+                .isEqualTo(1_000);
+    }
+
+    @Test
     void staysCalmOnANoisyMachine() {
         assertThat(millis(Rpc.timeoutMin(properties))).isEqualTo(1_000);
         assertThat(millis(Rpc.timeoutMax(properties))).isEqualTo(1_500);
         assertThat(RaftServerConfigKeys.LeaderElection.preVote(properties)).isTrue();
         assertThat(millis(RaftServerConfigKeys.LeaderElection.leaderStepDownWaitTime(properties)))
-                .isEqualTo(1_000);
-        assertThat(millis(RaftServerConfigKeys.sleepDeviationThreshold(properties)))
                 .isEqualTo(1_000);
         assertThat(millis(RaftServerConfigKeys.closeThreshold(properties))).isEqualTo(3_600_000);
         assertThat(millis(RaftServerConfigKeys.RetryCache.expiryTime(properties)))
