@@ -2,6 +2,7 @@ package io.millrace.broker.clean;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -101,7 +102,13 @@ public record Erasures(
      * @throws FaultException as {@link OwnErasures#step}; CANCELLED
      */
     public Receipt run(Caller caller, Topic topic, List<Integer> numbers, Target target, Listener listener) {
-        caller.requireTopic(Operation.DELETE, topic.name());
+        // The audit log does not get the key: it would keep what is erased.
+        return caller.change(Operation.DELETE, Resource.topic(topic.name()))
+                .with("erase")
+                .get(() -> run(topic, numbers, target, listener));
+    }
+
+    private Receipt run(Topic topic, List<Integer> numbers, Target target, Listener listener) {
         List<Erased> erased = new ArrayList<>();
         long records = 0;
         for (int number : numbers) {
