@@ -244,28 +244,15 @@ final class BadInputTest {
     }
 
     @Test
-    void aBombIsStoredAsItIsAndRefusedWhereTheBrokerUnpacks() {
+    void aBombIsRefusedOnArrival() {
         String topic = topic(1);
         BatchBuilder builder = new BatchBuilder(1 << 20);
         for (int i = 0; i < 70; i++) {
             builder.append(1, null, new byte[1 << 20]);
         }
         ByteBuffer bomb = builder.build(Compression.ZSTD);
-        int size = bomb.remaining();
-        assertThat(size).isLessThan(256 << 10);
-        assertThat(produceError(ProduceFetchTest.request(topic, 0, bomb)).getMessage())
-                .isEmpty();
-        assertThat(ProduceFetchTest.fetchOne(broker, topic, 0, 0).getBatches().size())
-                .isEqualTo(size);
-        ErrorDetail error = refused(
-                ErrorCode.BATCH_EXPANDS_TOO_FAR,
-                () -> broker.fetch()
-                        .subscribe(SubscribeRequest.newBuilder()
-                                .setTopic(topic)
-                                .setFrom(StartPoint.newBuilder().setStart(true))
-                                .build())
-                        .hasNext());
-        assertThat(error.getResource()).isEqualTo("topic/" + topic + "/0");
+        assertThat(bomb.remaining()).isLessThan(256 << 10);
+        refusedBatch(topic, ErrorCode.BATCH_EXPANDS_TOO_FAR, bomb);
     }
 
     @Test

@@ -1,10 +1,19 @@
 package io.millrace.record;
 
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.function.IntPredicate;
 
 /** Removes records from batches. The remaining records keep their offsets, so that the offsets have gaps. */
 public final class BatchFilter {
+    private static final int BLOCK_BYTES = 64 << 10;
+
+    /** How much larger a batch may become when it is compressed again; its producer may have used a higher level. */
+    private static final int MAX_GROWTH_BYTES = 8 << 20;
+
     private BatchFilter() {}
 
     /**
@@ -18,7 +27,10 @@ public final class BatchFilter {
         return without(batch, isDropped, false, limits);
     }
 
-    /** As {@link #without(ByteBuffer, IntPredicate, DecodeLimits)}, but with the compression of the original batch. */
+    /**
+     * As {@link #without(ByteBuffer, IntPredicate, DecodeLimits)}, but with the compression of the original batch. The
+     * records are streamed from the decoder to the encoder. The copy is within the limits too.
+     */
     public static ByteBuffer cleaned(ByteBuffer batch, IntPredicate isDropped, DecodeLimits limits) {
         return without(batch, isDropped, true, limits);
     }
@@ -39,43 +51,70 @@ public final class BatchFilter {
         return out;
     }
 
+    /** The records that remain. */
+    private record Kept(int count, int bytes, long maxTimestamp) {}
+
     private static ByteBuffer without(
             ByteBuffer batch, IntPredicate isDropped, boolean compressed, DecodeLimits limits) {
-        BatchReader reader = new BatchReader(limits);
-        BatchHeader header = reader.open(batch, batch.position());
-        ByteSink kept = new ByteSink();
-        kept.reserve(BatchHeader.SIZE);
-        kept.advance(BatchHeader.SIZE);
+        try (BatchReader reader = new BatchReader(limits)) {
+            BatchHeader header = reader.open(batch, batch.position());
+            Kept kept = measure(reader, isDropped);
+            reader.open(batch, batch.position());
+            ByteSink sink = new ByteSink();
+            if (!compressed || kept.count() == 0 || header.compression() == Compression.NONE) {
+                sink.reserve(BatchHeader.SIZE + kept.bytes());
+                sink.advance(BatchHeader.SIZE);
+                copy(reader, isDropped, sink.asStream());
+                return finish(sink, batch, header.attributes() & ~BatchLayout.CODEC_MASK, kept);
+            }
+            Codec codec = Codec.of(header.compression());
+            sink.clear(header.sizeInBytes() + MAX_GROWTH_BYTES);
+            sink.reserve(header.sizeInBytes());
+            sink.advance(BatchHeader.SIZE);
+            try (OutputStream encoder = new BufferedOutputStream(codec.encoder(sink, kept.bytes()), BLOCK_BYTES)) {
+                copy(reader, isDropped, encoder);
+            }
+            // Without the dropped records, the rest may compress better than readers allow.
+            int missing = limits.minCompressedBytes(kept.bytes()) - (sink.size() - BatchHeader.SIZE);
+            if (missing > 0) {
+                codec.pad(sink, BatchHeader.SIZE, missing);
+            }
+            return finish(sink, batch, header.attributes(), kept);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // the sink does no I/O
+        }
+    }
+
+    private static Kept measure(BatchReader reader, IntPredicate isDropped) {
         int count = 0;
+        int bytes = 0;
         long maxTimestamp = -1;
         while (reader.next()) {
             if (!isDropped.test(reader.offsetDelta())) {
-                reader.copyTo(kept);
                 count++;
+                bytes += reader.copiedBytes();
                 maxTimestamp = Math.max(maxTimestamp, reader.timestamp());
             }
         }
-        boolean compresses = compressed && count > 0 && header.compression() != Compression.NONE;
-        if (compresses) {
-            kept = compress(kept, header.compression());
-        }
-        ByteBuffer out = ByteBuffer.wrap(kept.bytes(), 0, kept.size());
-        out.put(0, batch, batch.position(), BatchHeader.SIZE);
-        BatchLayout.putInt(out, BatchLayout.LENGTH, kept.size() - BatchLayout.LENGTH_COUNTS_FROM);
-        if (!compresses) {
-            BatchLayout.putShort(out, BatchLayout.ATTRIBUTES, (short) (header.attributes() & ~BatchLayout.CODEC_MASK));
-        }
-        BatchLayout.putLong(out, BatchLayout.MAX_TIMESTAMP, maxTimestamp);
-        BatchLayout.putInt(out, BatchLayout.RECORD_COUNT, count);
-        BatchLayout.putInt(out, BatchLayout.CRC, BatchLayout.crcOf(out, 0, kept.size()));
-        return out;
+        return new Kept(count, bytes, maxTimestamp);
     }
 
-    private static ByteSink compress(ByteSink records, Compression compression) {
-        ByteSink out = new ByteSink();
-        out.reserve(BatchHeader.SIZE);
-        out.advance(BatchHeader.SIZE);
-        Codec.of(compression).compress(records.bytes(), BatchHeader.SIZE, records.size() - BatchHeader.SIZE, out);
+    private static void copy(BatchReader reader, IntPredicate isDropped, OutputStream target) throws IOException {
+        while (reader.next()) {
+            if (!isDropped.test(reader.offsetDelta())) {
+                reader.copyTo(target);
+            }
+        }
+    }
+
+    /** Writes the header in front of the records in the sink. */
+    private static ByteBuffer finish(ByteSink sink, ByteBuffer original, int attributes, Kept kept) {
+        ByteBuffer out = ByteBuffer.wrap(sink.bytes(), 0, sink.size());
+        out.put(0, original, original.position(), BatchHeader.SIZE);
+        BatchLayout.putInt(out, BatchLayout.LENGTH, sink.size() - BatchLayout.LENGTH_COUNTS_FROM);
+        BatchLayout.putShort(out, BatchLayout.ATTRIBUTES, (short) attributes);
+        BatchLayout.putInt(out, BatchLayout.RECORD_COUNT, kept.count());
+        BatchHeader.writeMaxTimestamp(out, 0, kept.maxTimestamp());
         return out;
     }
 }

@@ -118,34 +118,19 @@ public record BatchHeader(
      * CRC. The caller has read and verified the batch before. The timestamp deltas in its records do not change.
      */
     public static void writeLogAppendTime(ByteBuffer buffer, int position, long timestampMillis) {
-        int size = BatchLayout.intAt(buffer, position + BatchLayout.LENGTH) + BatchLayout.LENGTH_COUNTS_FROM;
         int attributes = BatchLayout.shortAt(buffer, position + BatchLayout.ATTRIBUTES) | BatchLayout.LOG_APPEND_TIME;
         BatchLayout.putShort(buffer, position + BatchLayout.ATTRIBUTES, (short) attributes);
-        BatchLayout.putLong(buffer, position + BatchLayout.MAX_TIMESTAMP, timestampMillis);
-        BatchLayout.putInt(buffer, position + BatchLayout.CRC, BatchLayout.crcOf(buffer, position, size));
+        writeMaxTimestamp(buffer, position, timestampMillis);
     }
 
     /**
-     * Sets the maximum timestamp of the batch at {@code position} to that of its records, and recomputes the CRC. The
-     * caller has verified the batch before.
-     *
-     * @throws InvalidBatchException if the records cannot be decoded
+     * Sets the maximum timestamp of the batch at {@code position}, and recomputes the CRC. The caller has verified the
+     * batch before.
      */
-    public static void writeMaxTimestamp(ByteBuffer buffer, int position, DecodeLimits limits) {
-        BatchReader records = new BatchReader(limits);
-        BatchHeader header = records.open(buffer, position);
-        long max = -1;
-        while (records.next()) {
-            max = Math.max(max, records.timestamp());
-        }
-        BatchLayout.putLong(buffer, position + BatchLayout.MAX_TIMESTAMP, max);
-        BatchLayout.putInt(
-                buffer, position + BatchLayout.CRC, BatchLayout.crcOf(buffer, position, header.sizeInBytes()));
-    }
-
-    /** Whether the producer left the maximum timestamp out, though its records have timestamps. */
-    public boolean lacksMaxTimestamp() {
-        return maxTimestamp == -1 && baseTimestamp != -1;
+    public static void writeMaxTimestamp(ByteBuffer buffer, int position, long timestampMillis) {
+        int size = BatchLayout.intAt(buffer, position + BatchLayout.LENGTH) + BatchLayout.LENGTH_COUNTS_FROM;
+        BatchLayout.putLong(buffer, position + BatchLayout.MAX_TIMESTAMP, timestampMillis);
+        BatchLayout.putInt(buffer, position + BatchLayout.CRC, BatchLayout.crcOf(buffer, position, size));
     }
 
     public long lastOffset() {

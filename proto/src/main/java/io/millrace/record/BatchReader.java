@@ -1,6 +1,8 @@
 package io.millrace.record;
 
 import io.millrace.error.ErrorCode;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -9,27 +11,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over the records of a batch: call {@link #open}, then {@link #next} until it returns false. The other
+ * A cursor over the records of a batch. Call {@link #open}, then {@link #next} until it returns false. The other
  * methods return parts of the current record, and copy only what the caller requests. One reader serves many batches
- * one after the other and keeps its memory. It reads an uncompressed batch in a heap buffer in place.
+ * one after the other. It reads an uncompressed batch in a heap buffer in place.
+ *
+ * <p>It decompresses records as the cursor advances. A compressed record above 256 KiB is streamed: its key, value and
+ * headers are loaded, in this order, only up to the part that the caller requests, and are otherwise skipped.
  *
  * <p>The bytes may come from an untrusted source: for any input, each method returns a value of its type or throws
- * {@link InvalidBatchException}. Memory stays within the {@link DecodeLimits}. Not thread safe.
+ * {@link InvalidBatchException}. Records before a defect may have been returned by then. Memory stays within the
+ * {@link DecodeLimits}. Not thread safe.
  */
-public final class BatchReader {
+public final class BatchReader implements AutoCloseable {
     private static final byte[] NOTHING = {};
 
     /** The minimum size of a record header: two lengths, one byte each. */
     private static final int SMALLEST_HEADER = 2;
 
+    private static final int MAX_BUFFERED_RECORD_BYTES = 256 << 10;
+
+    /** A batch up to this size is decompressed when it is opened, which frees its decoder at once. */
+    private static final int READ_AHEAD_BYTES = 32 << 10;
+
+    /** The maximum size of a record's length, attributes, deltas and key length. */
+    private static final int MAX_PREFIX_BYTES = 5 + 1 + 10 + 5 + 5;
+
+    // The next unread part of the current record.
+    private static final int KEY = 0;
+    private static final int VALUE = 1;
+    private static final int HEADERS = 2;
+    private static final int END = 3;
+
     private final DecodeLimits limits;
-    private final ByteSink uncompressed = new ByteSink();
+    private final boolean isStrict;
+    private final RecordInput in;
     private byte[] copied = NOTHING;
 
-    // The batch: its records are in bytes, from position up to end.
-    private byte[] bytes = NOTHING;
-    private int position;
-    private int end;
+    // The batch.
     private int remaining;
     private int lastOffsetDelta;
     private long baseOffset;
@@ -37,8 +55,11 @@ public final class BatchReader {
     private long appendTimestamp;
     private boolean isLogAppendTime;
 
-    // The current record.
-    private int recordStart;
+    // The current record. Its end is a count of consumed bytes; the positions are indexes into the input's array.
+    private int unread = END;
+    private boolean isStreamed;
+    private int recordBytes;
+    private int recordEnd;
     private int offsetDelta;
     private long timestampDelta;
     private int keyPosition;
@@ -48,48 +69,92 @@ public final class BatchReader {
     private int headerCount;
     private int headersPosition;
 
+    /** The number of bytes after the key's length. */
+    private int fieldBytes;
+
+    // The loaded parts of a streamed record.
+    private byte[] loadedKey = NOTHING;
+    private byte[] loadedValue = NOTHING;
+    private List<RecordHeader> loadedHeaders = List.of();
+
     public BatchReader(DecodeLimits limits) {
+        this(limits, false);
+    }
+
+    /**
+     * @param isStrict whether {@link #next} also checks the headers, and refuses what Kafka's Java client cannot read.
+     *     New batches are read strictly; stored ones are not, because earlier releases did not validate them
+     */
+    BatchReader(DecodeLimits limits, boolean isStrict) {
         this.limits = limits;
+        this.isStrict = isStrict;
+        this.in = new RecordInput(isStrict);
     }
 
     /** Returns all records of the batch at {@code position} of the buffer, after a check of its CRC. */
     public static List<LogRecord> readAll(ByteBuffer buffer, int position, DecodeLimits limits) {
-        BatchReader reader = new BatchReader(limits);
-        reader.open(buffer, position);
-        List<LogRecord> records = new ArrayList<>();
-        while (reader.next()) {
-            records.add(reader.record());
+        try (BatchReader reader = new BatchReader(limits)) {
+            reader.open(buffer, position);
+            List<LogRecord> records = new ArrayList<>();
+            while (reader.next()) {
+                records.add(reader.record());
+            }
+            return records;
         }
-        return records;
     }
 
     /**
-     * Opens the batch at {@code position} of the buffer, before its first record. This method checks header and CRC,
-     * and decompresses the records if needed. The buffer must not change until the last record is read.
+     * Returns about how much heap and native memory a reader holds while the batch at {@code position} is open. The
+     * parts of records that the caller requests are not included. Decompresses nothing.
+     *
+     * @throws InvalidBatchException if the header is invalid
+     */
+    public static long memoryBytes(ByteBuffer buffer, int position, DecodeLimits limits) {
+        BatchHeader header = BatchHeader.read(buffer, position);
+        int length = header.sizeInBytes() - BatchHeader.SIZE;
+        int copy = buffer.hasArray() ? 0 : length;
+        if (header.compression() == Compression.NONE) {
+            return copy;
+        }
+        long decoder = buffer.hasArray()
+                ? Codec.of(header.compression())
+                        .decoderBytes(buffer.array(), buffer.arrayOffset() + position + BatchHeader.SIZE, length)
+                : Long.MAX_VALUE;
+        return Math.min(decoder, limits.outputLimit(length)) + copy + 2L * MAX_BUFFERED_RECORD_BYTES;
+    }
+
+    /**
+     * Opens the batch at {@code position} of the buffer, before its first record. This method checks header and CRC.
+     * The buffer must not change until the last record is read.
      *
      * @throws InvalidBatchException also BATCH_EXPANDS_TOO_FAR; the reader then has no record
      */
     public BatchHeader open(ByteBuffer buffer, int position) {
-        remaining = 0;
-        end = this.position;
+        close();
         BatchHeader header = BatchValidator.verify(buffer, position);
+        open(header, buffer, position);
+        return header;
+    }
+
+    /** Opens a batch whose header and CRC are verified. The reader is new or closed. */
+    void open(BatchHeader header, ByteBuffer buffer, int position) {
         if (header.recordCount() > limits.maxRecords()) {
             throw new InvalidBatchException(
                     ErrorCode.BATCH_EXPANDS_TOO_FAR,
                     "The batch has " + header.recordCount() + " records; the limit is " + limits.maxRecords());
         }
         int length = header.sizeInBytes() - BatchHeader.SIZE;
-        byte[] source;
         int from = position + BatchHeader.SIZE;
-        if (buffer.hasArray()) {
-            source = buffer.array();
-            from += buffer.arrayOffset();
-        } else {
-            source = copy(buffer, from, length);
-            from = 0;
+        try {
+            if (buffer.hasArray()) {
+                begin(header, buffer.array(), from + buffer.arrayOffset(), length);
+            } else {
+                begin(header, copy(buffer, from, length), 0, length);
+            }
+        } catch (InvalidBatchException e) {
+            close();
+            throw e;
         }
-        begin(header, source, from, length);
-        return header;
     }
 
     private byte[] copy(ByteBuffer buffer, int from, int length) {
@@ -103,23 +168,15 @@ public final class BatchReader {
     private void begin(BatchHeader header, byte[] source, int from, int length) {
         Compression compression = header.compression();
         if (compression == Compression.NONE || length == 0) {
-            bytes = source;
-            position = from;
-            end = from + length;
+            in.open(source, from, length);
         } else {
-            uncompressed.clear(limits.outputLimit(length));
-            Codec.of(compression).decompress(source, from, length, uncompressed);
-            bytes = uncompressed.bytes();
-            position = 0;
-            end = uncompressed.size();
+            in.open(Codec.of(compression).decoder(source, from, length, isStrict), limits.outputLimit(length));
         }
         int count = header.recordCount();
-        if ((long) count * BatchLayout.SMALLEST_RECORD > end - position) {
-            end = position;
+        if (!in.buffer(READ_AHEAD_BYTES) && (long) count * BatchLayout.SMALLEST_RECORD > in.available()) {
             throw invalid(count + " records do not fit into the batch");
         }
-        if (count == 0 && position != end) {
-            end = position;
+        if (count == 0 && in.available() > 0) {
             throw invalid("The batch has bytes but no records");
         }
         remaining = count;
@@ -131,46 +188,175 @@ public final class BatchReader {
         offsetDelta = -1;
     }
 
-    /** Moves to the next record. Returns false if there is none. */
+    /** Ends the open batch, and frees its decoder. The reader may open another batch afterwards. */
+    @Override
+    public void close() {
+        remaining = 0;
+        unread = END;
+        unload();
+        in.close();
+    }
+
+    private void unload() {
+        isStreamed = false;
+        loadedKey = NOTHING;
+        loadedValue = NOTHING;
+        loadedHeaders = List.of();
+    }
+
+    /** Moves to the next record. Returns false if there is none. After an invalid record, the batch has no more. */
     public boolean next() {
-        if (remaining == 0) {
-            return false;
+        try {
+            if (isStreamed) {
+                advanceTo(END, false);
+                unload();
+            }
+            if (remaining == 0) {
+                if (in.buffer(1)) {
+                    throw invalid("There are bytes behind the last record");
+                }
+                return false;
+            }
+            remaining--;
+            readRecord();
+            return true;
+        } catch (InvalidBatchException e) {
+            close();
+            throw e;
         }
-        int left = remaining - 1;
-        remaining = 0; // if the record is invalid, the batch has no more records
-        recordStart = position;
-        int length = readInt(end);
-        if (length < 0 || length > end - position) {
-            throw invalid("A record says that it has " + length + " bytes; there are " + (end - position));
+    }
+
+    private void readRecord() {
+        RecordInput in = this.in;
+        int length = in.readInt();
+        if (length <= 0) {
+            throw invalid("A record says that it has " + length + " bytes");
         }
-        int recordEnd = position + length;
-        if (length == 0) {
-            throw invalid("A record is empty");
+        if (length >= in.available()) {
+            bufferOrStream(length);
         }
-        position++; // attributes: none is defined
-        timestampDelta = readLong(recordEnd);
-        int delta = readInt(recordEnd);
+        if (remaining == 0 && in.available() > length) {
+            throw invalid("There are bytes behind the last record");
+        }
+        int end = in.consumed() + length;
+        recordBytes = length;
+        recordEnd = end;
+        in.skip(1); // attributes: none is defined
+        timestampDelta = in.readLong();
+        int delta = in.readInt();
         if (delta <= offsetDelta || delta > lastOffsetDelta) {
             throw invalid("Offset delta " + delta + " follows " + offsetDelta + "; the last is " + lastOffsetDelta);
         }
         offsetDelta = delta;
-        keyLength = readLength(recordEnd);
-        keyPosition = position;
-        position += Math.max(0, keyLength);
-        valueLength = readLength(recordEnd);
-        valuePosition = position;
-        position += Math.max(0, valueLength);
-        headerCount = readInt(recordEnd);
-        headersPosition = position;
-        if (headerCount < 0 || headerCount > (recordEnd - position) / SMALLEST_HEADER) {
-            throw invalid("A record says that it has " + headerCount + " headers");
+        keyLength = in.readLength(end);
+        fieldBytes = end - in.consumed();
+        if (isStreamed) {
+            unread = KEY;
+            return;
         }
-        if ((headerCount == 0 && position != recordEnd) || (left == 0 && recordEnd != end)) {
-            throw invalid("There are bytes behind a record");
+        keyPosition = in.position();
+        if (keyLength > 0) {
+            in.skip(keyLength);
         }
-        position = recordEnd;
-        remaining = left;
-        return true;
+        valueLength = in.readLength(end);
+        valuePosition = in.position();
+        if (valueLength > 0) {
+            in.skip(valueLength);
+        }
+        readHeaderCount();
+        headersPosition = in.position();
+        if (headerCount > 0) {
+            skipHeaders();
+        }
+    }
+
+    /** Buffers a record and the byte after it, which shows whether the batch ends there; or streams a large record. */
+    private void bufferOrStream(int length) {
+        if (length <= MAX_BUFFERED_RECORD_BYTES) {
+            in.buffer(length + 1);
+        }
+        if (length > in.available()) {
+            in.expect(length);
+            isStreamed = true;
+        }
+    }
+
+    private void readHeaderCount() {
+        int count = in.readInt();
+        int left = recordEnd - in.consumed();
+        if (count == 0 ? left != 0 : count < 0 || count > left / SMALLEST_HEADER) {
+            throw invalid("A record says that it has " + count + " headers in its last " + left + " bytes");
+        }
+        headerCount = count;
+    }
+
+    private void skipHeaders() {
+        if (!isStrict) {
+            in.skip(recordEnd - in.consumed());
+        } else if (headerCount <= DecodeLimits.MAX_HEADERS) {
+            readHeaders(in, recordEnd, null);
+        } else {
+            throw new InvalidBatchException(
+                    ErrorCode.BATCH_EXPANDS_TOO_FAR,
+                    "A record has " + headerCount + " headers; the limit is " + DecodeLimits.MAX_HEADERS);
+        }
+    }
+
+    /** @param headers null: the headers are only checked */
+    private void readHeaders(RecordInput from, int end, @Nullable List<RecordHeader> headers) {
+        for (int i = 0; i < headerCount; i++) {
+            int keyBytes = from.readLength(end);
+            if (keyBytes < 0) {
+                throw invalid("A header has no key");
+            }
+            byte[] key = readField(from, keyBytes, headers != null);
+            int valueBytes = from.readLength(end);
+            byte[] value = readField(from, valueBytes, headers != null);
+            if (headers != null) {
+                headers.add(new RecordHeader(new String(key, StandardCharsets.UTF_8), valueBytes < 0 ? null : value));
+            }
+        }
+        if (from.consumed() != end) {
+            throw invalid("There are bytes behind the headers of a record");
+        }
+    }
+
+    private static byte[] readField(RecordInput from, int length, boolean loads) {
+        if (length <= 0) {
+            return NOTHING;
+        }
+        if (loads) {
+            return from.read(length);
+        }
+        from.skip(length);
+        return NOTHING;
+    }
+
+    /** Loads the parts of a streamed record that precede {@code part}. */
+    private void loadBefore(int part) {
+        try {
+            advanceTo(part, true);
+        } catch (InvalidBatchException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private void advanceTo(int part, boolean loads) {
+        for (; unread < part; unread++) {
+            if (unread == KEY) {
+                loadedKey = readField(in, keyLength, loads);
+                valueLength = in.readLength(recordEnd);
+            } else if (unread == VALUE) {
+                loadedValue = readField(in, valueLength, loads);
+                readHeaderCount();
+            } else if (loads) {
+                loadedHeaders = new ArrayList<>();
+                readHeaders(in, recordEnd, loadedHeaders);
+            } else {
+                skipHeaders();
+            }
+        }
     }
 
     public long offset() {
@@ -182,17 +368,44 @@ public final class BatchReader {
         return offsetDelta;
     }
 
-    /** Copies the encoded record as it is in the batch. Its offset and timestamp are relative to the batch. */
-    void copyTo(ByteSink sink) {
-        sink.write(bytes, recordStart, position - recordStart);
-    }
-
     /**
      * Returns the timestamp in milliseconds since the epoch: the producer's, or the broker's if the batch has type
      * LogAppendTime.
      */
     public long timestamp() {
         return isLogAppendTime ? appendTimestamp : baseTimestamp + timestampDelta;
+    }
+
+    /** Returns the uncompressed size of the record, with its key, value and headers. Loads nothing. */
+    public int recordBytes() {
+        return recordBytes;
+    }
+
+    /** Returns the number of bytes that {@link #copyTo} writes. */
+    int copiedBytes() {
+        return Varints.size(copiedBodyBytes()) + copiedBodyBytes();
+    }
+
+    private int copiedBodyBytes() {
+        return 1 + Varints.size(timestampDelta) + Varints.size(offsetDelta) + Varints.size(keyLength) + fieldBytes;
+    }
+
+    /**
+     * Writes the encoded record; its offset and timestamp are relative to the batch. The caller requests no part of the
+     * record, before or afterwards.
+     */
+    void copyTo(OutputStream target) throws IOException {
+        byte[] prefix = new byte[MAX_PREFIX_BYTES];
+        int attributes = Varints.write(prefix, 0, copiedBodyBytes());
+        int size = Varints.write(prefix, attributes + 1, timestampDelta);
+        size = Varints.write(prefix, size, offsetDelta);
+        target.write(prefix, 0, Varints.write(prefix, size, keyLength));
+        if (isStreamed) {
+            in.copyTo(target, fieldBytes);
+            unread = END;
+        } else {
+            target.write(in.bytes(), keyPosition, fieldBytes);
+        }
     }
 
     /** Returns the length of the key, or -1 if the record has no key. */
@@ -202,72 +415,64 @@ public final class BatchReader {
 
     /** Returns the length of the value, or -1 if the record has no value. */
     public int valueLength() {
+        loadBefore(VALUE);
         return valueLength;
     }
 
-    /** Returns a copy of the key. */
+    /** Returns the key in an array that the caller may keep. Repeated calls may return the same array. */
     public byte @Nullable [] key() {
-        return keyLength < 0 ? null : Arrays.copyOfRange(bytes, keyPosition, keyPosition + keyLength);
+        if (isStreamed) {
+            loadBefore(VALUE);
+            return keyLength < 0 ? null : loadedKey;
+        }
+        return keyLength < 0 ? null : Arrays.copyOfRange(in.bytes(), keyPosition, keyPosition + keyLength);
     }
 
-    /** Returns a copy of the value. */
+    /** Returns the value in an array that the caller may keep. Repeated calls may return the same array. */
     public byte @Nullable [] value() {
-        return valueLength < 0 ? null : Arrays.copyOfRange(bytes, valuePosition, valuePosition + valueLength);
+        if (isStreamed) {
+            loadBefore(HEADERS);
+            return valueLength < 0 ? null : loadedValue;
+        }
+        return valueLength < 0 ? null : Arrays.copyOfRange(in.bytes(), valuePosition, valuePosition + valueLength);
     }
 
-    /** Returns a view of the key, without a copy; valid until the next {@link #open}. */
+    /** Returns a view of the key, without a copy; valid until the cursor moves. */
     public @Nullable ByteBuffer keyView() {
-        return keyLength < 0 ? null : view(keyPosition, keyLength);
+        loadBefore(VALUE);
+        return isStreamed ? view(loadedKey, 0, keyLength) : view(in.bytes(), keyPosition, keyLength);
     }
 
-    /** Returns a view of the value, without a copy; valid until the next {@link #open}. */
+    /** Returns a view of the value, without a copy; valid until the cursor moves. */
     public @Nullable ByteBuffer valueView() {
-        return valueLength < 0 ? null : view(valuePosition, valueLength);
+        loadBefore(HEADERS);
+        return isStreamed ? view(loadedValue, 0, valueLength) : view(in.bytes(), valuePosition, valueLength);
     }
 
-    private ByteBuffer view(int from, int length) {
-        return ByteBuffer.wrap(bytes, from, length).slice().asReadOnlyBuffer();
+    private static @Nullable ByteBuffer view(byte[] bytes, int from, int length) {
+        return length < 0 ? null : ByteBuffer.wrap(bytes, from, length).slice().asReadOnlyBuffer();
     }
 
     public int headerCount() {
+        loadBefore(HEADERS);
         return headerCount;
     }
 
     /** Decodes and returns the headers; their values are copies. */
     public List<RecordHeader> headers() {
+        if (isStreamed) {
+            loadBefore(END);
+            return loadedHeaders;
+        }
         if (headerCount == 0) {
             return List.of();
         }
-        int recordEnd = position;
-        position = headersPosition;
-        try {
-            List<RecordHeader> headers = new ArrayList<>(headerCount);
-            for (int i = 0; i < headerCount; i++) {
-                headers.add(readHeader(recordEnd));
-            }
-            if (position != recordEnd) {
-                throw invalid("There are bytes behind the headers of a record");
-            }
-            return headers;
-        } finally {
-            position = recordEnd;
-        }
-    }
-
-    private RecordHeader readHeader(int recordEnd) {
-        int length = readLength(recordEnd);
-        if (length < 0) {
-            throw invalid("A header has no key");
-        }
-        String key = new String(bytes, position, length, StandardCharsets.UTF_8);
-        position += length;
-        int valueBytes = readLength(recordEnd);
-        if (valueBytes < 0) {
-            return new RecordHeader(key, null);
-        }
-        byte[] value = Arrays.copyOfRange(bytes, position, position + valueBytes);
-        position += valueBytes;
-        return new RecordHeader(key, value);
+        int length = in.position() - headersPosition;
+        RecordInput encoded = new RecordInput(isStrict);
+        encoded.open(in.bytes(), headersPosition, length);
+        List<RecordHeader> headers = new ArrayList<>(headerCount);
+        readHeaders(encoded, length, headers);
+        return headers;
     }
 
     /** Returns the record as a value that is independent of this reader. */
@@ -275,62 +480,9 @@ public final class BatchReader {
         return new LogRecord(offset(), timestamp(), key(), value(), headers());
     }
 
-    /** Returns the number of bytes of memory that the reader keeps for later batches. */
+    /** Returns the number of bytes of heap that the reader holds. */
     int heldBytes() {
-        return copied.length + uncompressed.bytes().length;
-    }
-
-    /** Reads the length of the next field, which must end before the limit; -1 means null. */
-    private int readLength(int limit) {
-        int length = readInt(limit);
-        if (length < -1 || length > limit - position) {
-            throw invalid("A length of " + length + " stands where " + (limit - position) + " bytes are left");
-        }
-        return length;
-    }
-
-    private int readInt(int limit) {
-        if (position < limit) {
-            int b = bytes[position];
-            if (b >= 0) {
-                position++;
-                return (b >>> 1) ^ -(b & 1);
-            }
-        }
-        long value = readLongSlowly(limit);
-        if ((int) value != value) {
-            throw invalid("A number is larger than 32 bits: " + value);
-        }
-        return (int) value;
-    }
-
-    private long readLong(int limit) {
-        if (position < limit) {
-            long b = bytes[position];
-            if (b >= 0) {
-                position++;
-                return (b >>> 1) ^ -(b & 1);
-            }
-        }
-        return readLongSlowly(limit);
-    }
-
-    private long readLongSlowly(int limit) {
-        long zigzag = 0;
-        for (int shift = 0; shift < 64; shift += 7) {
-            if (position >= limit) {
-                throw invalid("A record ends within a number");
-            }
-            byte b = bytes[position++];
-            zigzag |= (long) (b & 0x7F) << shift;
-            if (b >= 0) {
-                if (shift == 63 && b > 1) {
-                    break;
-                }
-                return (zigzag >>> 1) ^ -(zigzag & 1);
-            }
-        }
-        throw invalid("A number is longer than 64 bits");
+        return copied.length + in.heldBytes() + loadedKey.length + loadedValue.length;
     }
 
     private static InvalidBatchException invalid(String message) {

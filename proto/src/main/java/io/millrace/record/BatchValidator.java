@@ -3,7 +3,7 @@ package io.millrace.record;
 import io.millrace.error.ErrorCode;
 import java.nio.ByteBuffer;
 
-/** Checks batches without decompressing their records. Stateless and thread safe. */
+/** Checks the header, the CRC and the records of batches. Stateless and thread safe. */
 public final class BatchValidator {
     /**
      * The attributes that a producer may set: the codec. All others belong to the broker or a coordinator, or are
@@ -31,7 +31,7 @@ public final class BatchValidator {
     }
 
     /**
-     * Checks a batch that a producer sent. The remaining bytes of the buffer must be exactly one batch with at least
+     * Checks the header and the CRC of a batch that a producer sent; {@link #verifyRecords} checks the rest. The remaining bytes of the buffer must be exactly one batch with at least
      * one record, no gaps and no control records.
      *
      * @param maxBatchBytes maximum size, including the header, as sent
@@ -64,13 +64,42 @@ public final class BatchValidator {
             throw invalid("The batch has " + header.recordCount() + " records but a last offset delta of "
                     + header.lastOffsetDelta());
         }
-        if (header.baseTimestamp() < -1
-                || (header.maxTimestamp() < header.baseTimestamp() && !header.lacksMaxTimestamp())) {
-            throw invalid("The timestamps of the batch do not fit: first " + header.baseTimestamp() + ", largest "
-                    + header.maxTimestamp());
-        }
         checkProducer(header);
         return header;
+    }
+
+    /**
+     * The timestamps of a batch's records, in milliseconds since the epoch. A timestamp of -1 means none.
+     *
+     * @param min {@link Long#MAX_VALUE} if no record has a timestamp
+     * @param max at least -1: the value that belongs in the header
+     */
+    public record Timestamps(long min, long max) {}
+
+    /**
+     * Checks that every reader can decode all records of a batch that passed {@link #verifyProduced}. It checks their
+     * number, lengths, offsets and headers, and that no bytes follow them. It copies no record, and decompresses by
+     * streaming.
+     *
+     * @throws InvalidBatchException INVALID_BATCH or BATCH_EXPANDS_TOO_FAR
+     */
+    public static Timestamps verifyRecords(ByteBuffer batch, BatchHeader header, DecodeLimits limits) {
+        // The offset deltas rise and do not pass the last one, so with this many records they have no gaps.
+        try (BatchReader records = new BatchReader(limits, true)) {
+            records.open(header, batch, batch.position());
+            long min = Long.MAX_VALUE;
+            long max = -1;
+            while (records.next()) {
+                long timestamp = records.timestamp();
+                if (timestamp > max) {
+                    max = timestamp;
+                }
+                if (timestamp < min && timestamp != -1) {
+                    min = timestamp;
+                }
+            }
+            return new Timestamps(min, max);
+        }
     }
 
     /**

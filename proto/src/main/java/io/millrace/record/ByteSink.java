@@ -11,13 +11,20 @@ import java.util.Arrays;
 final class ByteSink {
     static final int NO_LIMIT = Integer.MAX_VALUE - 64;
 
+    /** The array grows only by what a block of this size needs; for smaller ones it doubles. */
+    private static final int LARGE_BLOCK_BYTES = 4 << 20;
+
     private byte[] bytes = new byte[0];
     private int size;
     private int limit = NO_LIMIT;
 
+    /** The number of bytes that were removed from the front. They still count towards the limit. */
+    private int discarded;
+
     /** Empties the sink and sets its limit to {@code newLimit} bytes. */
     void clear(int newLimit) {
         size = 0;
+        discarded = 0;
         limit = Math.min(newLimit, NO_LIMIT);
     }
 
@@ -33,11 +40,41 @@ final class ByteSink {
         return limit;
     }
 
+    /** Returns the reserved capacity after the current size. */
+    int room() {
+        return bytes.length - size;
+    }
+
+    /** Throws if {@code more} bytes would exceed the limit. */
+    void checkLimit(int more) {
+        if (more > limit - discarded - size) {
+            throw tooFar();
+        }
+    }
+
+    /** Removes the first {@code count} bytes, and moves the others to the front. */
+    void discard(int count) {
+        size -= count;
+        discarded += count;
+        System.arraycopy(bytes, count, bytes, 0, size);
+    }
+
+    /** Inserts {@code count} copies of a pattern at {@code position}. */
+    void insert(int position, byte[] pattern, int count) {
+        int length = pattern.length * count;
+        reserve(length);
+        System.arraycopy(bytes, position, bytes, position + length, size - position);
+        for (int i = 0; i < count; i++) {
+            System.arraycopy(pattern, 0, bytes, position + i * pattern.length, pattern.length);
+        }
+        advance(length);
+    }
+
     /** Reserves capacity after the current size, even beyond the limit, without counting it as used. */
     void reserve(int more) {
         if (bytes.length - size < more) {
             long wanted = (long) size + more;
-            long grown = Math.max(wanted, Math.min(2L * bytes.length, limit));
+            long grown = more >= LARGE_BLOCK_BYTES ? wanted : Math.max(wanted, Math.min(2L * bytes.length, limit));
             if (wanted > NO_LIMIT) {
                 throw tooFar();
             }
@@ -47,16 +84,12 @@ final class ByteSink {
 
     /** Counts {@code more} reserved bytes as used. */
     void advance(int more) {
-        if (more > limit - size) {
-            throw tooFar();
-        }
+        checkLimit(more);
         size += more;
     }
 
     void write(byte[] source, int position, int length) {
-        if (length > limit - size) {
-            throw tooFar();
-        }
+        checkLimit(length);
         reserve(length);
         System.arraycopy(source, position, bytes, size, length);
         size += length;

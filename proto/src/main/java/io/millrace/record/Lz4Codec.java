@@ -1,5 +1,6 @@
 package io.millrace.record;
 
+import java.io.OutputStream;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -7,8 +8,10 @@ import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
+import net.jpountz.xxhash.StreamingXXHash32;
 import net.jpountz.xxhash.XXHash32;
 import net.jpountz.xxhash.XXHashFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The LZ4 frame format, version 1 (lz4_Frame_format.md of the LZ4 project), as Kafka's clients use it. The codec writes
@@ -29,6 +32,10 @@ final class Lz4Codec implements Codec {
     private static final int CONTENT_SIZE = 0x08;
     private static final int CONTENT_CHECKSUM = 0x04;
     private static final int RESERVED_OR_DICTIONARY = 0x03;
+    private static final int RESERVED_IN_BLOCK_SIZE = 0x0F;
+
+    /** The maximum number of bytes that one byte of a block yields. */
+    private static final long MAX_EXPANSION = 255;
 
     /** Magic, flags, block size id 4 (64 KiB), checksum of the two. */
     private static final byte[] HEADER = {0x04, 0x22, 0x4D, 0x18, VERSION_1 | INDEPENDENT, 4 << 4, (byte) 0x82};
@@ -43,67 +50,112 @@ final class Lz4Codec implements Codec {
     private Lz4Codec() {}
 
     @Override
-    public void compress(byte[] source, int position, int length, ByteSink sink) {
+    public OutputStream encoder(ByteSink sink, int totalBytes) {
         sink.write(HEADER, 0, HEADER.length);
-        for (int from = position, end = position + length; from < end; from += BLOCK_BYTES) {
-            int block = Math.min(BLOCK_BYTES, end - from);
-            int bound = compressor.maxCompressedLength(block);
-            sink.reserve(4 + bound);
-            int compressed = compressor.compress(source, from, block, sink.bytes(), sink.size() + 4, bound);
-            if (compressed < block) {
-                sink.writeIntLittleEndian(compressed);
-                sink.advance(compressed);
-            } else {
-                sink.writeIntLittleEndian(block | STORED);
-                sink.write(source, from, block);
+        return new Encoder() {
+            @Override
+            public void write(byte[] source, int position, int length) {
+                for (int from = position, end = position + length; from < end; from += BLOCK_BYTES) {
+                    compressBlock(source, from, Math.min(BLOCK_BYTES, end - from), sink);
+                }
             }
+
+            @Override
+            public void close() {
+                sink.writeIntLittleEndian(0);
+            }
+        };
+    }
+
+    private void compressBlock(byte[] source, int position, int length, ByteSink sink) {
+        int bound = compressor.maxCompressedLength(length);
+        sink.reserve(4 + bound);
+        int compressed = compressor.compress(source, position, length, sink.bytes(), sink.size() + 4, bound);
+        if (compressed < length) {
+            sink.writeIntLittleEndian(compressed);
+            sink.advance(compressed);
+        } else {
+            sink.writeIntLittleEndian(length | STORED);
+            sink.write(source, position, length);
         }
-        sink.writeIntLittleEndian(0);
     }
 
     @Override
-    public void decompress(byte[] source, int position, int length, ByteSink sink) {
-        new Frame(source, position, position + length).decompress(sink);
+    public Decoder decoder(byte[] source, int position, int length, boolean isStrict) {
+        return new Frame(source, position, position + length, isStrict);
     }
 
-    /** A frame that is being read. */
-    private final class Frame {
+    @Override
+    public long decoderBytes(byte[] source, int position, int length) {
+        try {
+            return Math.min(new Frame(source, position, position + length, false).blockBytes, MAX_EXPANSION * length);
+        } catch (InvalidBatchException e) {
+            return 0; // a decoder fails at the same header
+        }
+    }
+
+    /** A frame that is read one block at a time. */
+    private final class Frame implements Decoder {
         private final byte[] source;
         private final int end;
+        private final boolean isStrict;
+        private final int flags;
+        private final int blockBytes;
+        private final long contentSize;
+        private final @Nullable StreamingXXHash32 contentHash;
         private int at;
+        private long size;
 
-        Frame(byte[] source, int position, int end) {
+        Frame(byte[] source, int position, int end, boolean isStrict) {
             this.source = source;
             this.at = position;
             this.end = end;
-        }
-
-        void decompress(ByteSink sink) {
-            int start = sink.size();
+            this.isStrict = isStrict;
             if (nextInt() != MAGIC) {
                 throw Codec.malformed("The LZ4 data does not begin with a frame");
             }
             int descriptor = at;
-            int flags = nextByte();
-            int blockSizeId = nextByte() >> 4;
+            flags = nextByte();
+            int blockSize = nextByte();
+            int blockSizeId = blockSize >> 4;
             if ((flags & VERSION_MASK) != VERSION_1
                     || (flags & INDEPENDENT) == 0
                     || (flags & RESERVED_OR_DICTIONARY) != 0
+                    || (isStrict && (blockSize & RESERVED_IN_BLOCK_SIZE) != 0)
                     || blockSizeId < 4
                     || blockSizeId > 7) {
-                throw Codec.malformed("The LZ4 frame has flags " + flags + " and block size " + blockSizeId);
+                throw Codec.malformed("The LZ4 frame has flags " + flags + " and block descriptor " + blockSize);
             }
-            long contentSize = (flags & CONTENT_SIZE) != 0 ? nextLong() : -1;
+            contentSize = (flags & CONTENT_SIZE) != 0 ? nextLong() : -1;
             int checksum = (hash.hash(source, descriptor, at - descriptor, 0) >> 8) & 0xFF;
             if (nextByte() != checksum) {
                 throw Codec.malformed("The header of the LZ4 frame does not match its checksum");
             }
-            int blockBytes = 1 << (8 + 2 * blockSizeId);
-            for (int block = nextInt(); block != 0; block = nextInt()) {
-                decompressBlock(block, blockBytes, (flags & BLOCK_CHECKSUM) != 0, sink);
+            blockBytes = 1 << (8 + 2 * blockSizeId);
+            // The native streaming hash would have to be closed.
+            contentHash = (flags & CONTENT_CHECKSUM) == 0
+                    ? null
+                    : XXHashFactory.safeInstance().newStreamingHash32(0);
+        }
+
+        @Override
+        public boolean next(ByteSink sink) {
+            int block = nextInt();
+            if (block == 0) {
+                checkEnd();
+                return false;
             }
-            int size = sink.size() - start;
-            if ((flags & CONTENT_CHECKSUM) != 0 && nextInt() != hash.hash(sink.bytes(), start, size, 0)) {
+            int start = sink.size();
+            decompressBlock(block, sink);
+            size += sink.size() - start;
+            if (contentHash != null) {
+                contentHash.update(sink.bytes(), start, sink.size() - start);
+            }
+            return true;
+        }
+
+        private void checkEnd() {
+            if (contentHash != null && nextInt() != contentHash.getValue()) {
                 throw Codec.malformed("The content of the LZ4 frame does not match its checksum");
             }
             if (at != end || (contentSize >= 0 && contentSize != size)) {
@@ -111,25 +163,24 @@ final class Lz4Codec implements Codec {
             }
         }
 
-        private void decompressBlock(int block, int blockBytes, boolean hasChecksum, ByteSink sink) {
-            boolean stored = (block & STORED) != 0;
+        private void decompressBlock(int block, ByteSink sink) {
             int length = block & ~STORED;
-            if (length > blockBytes) {
-                throw Codec.malformed("An LZ4 block has " + length + " bytes; " + blockBytes + " are allowed");
+            // Kafka's Java client takes an empty stored block for the end of the frame.
+            if (length > blockBytes || (isStrict && length == 0)) {
+                throw Codec.malformed("An LZ4 block has " + length + " bytes; 1 to " + blockBytes + " are allowed");
             }
             need(length);
             int from = at;
             at += length;
-            if (hasChecksum && nextInt() != hash.hash(source, from, length, 0)) {
+            if ((flags & BLOCK_CHECKSUM) != 0 && nextInt() != hash.hash(source, from, length, 0)) {
                 throw Codec.malformed("An LZ4 block does not match its checksum");
             }
-            if (stored) {
+            if ((block & STORED) != 0) {
                 sink.write(source, from, length);
                 return;
             }
             try {
-                // The maximum expansion of an LZ4 block is 255 bytes for each input byte.
-                int most = (int) Math.min(blockBytes, 255L * length);
+                int most = (int) Math.min(blockBytes, MAX_EXPANSION * length);
                 sink.reserve(most);
                 sink.advance(decompressor.decompress(source, from, length, sink.bytes(), sink.size(), most));
             } catch (LZ4Exception e) {

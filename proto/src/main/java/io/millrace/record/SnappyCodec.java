@@ -1,7 +1,7 @@
 package io.millrace.record;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.OutputStream;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -32,59 +32,115 @@ final class SnappyCodec implements Codec {
     private SnappyCodec() {}
 
     @Override
-    public void compress(byte[] source, int position, int length, ByteSink sink) {
+    public OutputStream encoder(ByteSink sink, int totalBytes) {
         sink.write(MAGIC, 0, MAGIC.length);
         sink.writeIntBigEndian(VERSION);
         sink.writeIntBigEndian(VERSION);
-        try {
-            for (int from = position, end = position + length; from < end; from += BLOCK_BYTES) {
-                int block = Math.min(BLOCK_BYTES, end - from);
-                int lengthAt = sink.size();
-                sink.writeIntBigEndian(0);
-                sink.reserve(Snappy.maxCompressedLength(block));
-                int compressed = Snappy.compress(source, from, block, sink.bytes(), sink.size());
-                sink.advance(compressed);
-                INT.set(sink.bytes(), lengthAt, compressed);
+        return new Encoder() {
+            @Override
+            public void write(byte[] source, int position, int length) throws IOException {
+                for (int from = position, end = position + length; from < end; from += BLOCK_BYTES) {
+                    compressBlock(source, from, Math.min(BLOCK_BYTES, end - from), sink);
+                }
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // compression fails for no input
-        }
+        };
+    }
+
+    private static void compressBlock(byte[] source, int position, int length, ByteSink sink) throws IOException {
+        int lengthAt = sink.size();
+        sink.writeIntBigEndian(0);
+        sink.reserve(Snappy.maxCompressedLength(length));
+        int compressed = Snappy.compress(source, position, length, sink.bytes(), sink.size());
+        sink.advance(compressed);
+        INT.set(sink.bytes(), lengthAt, compressed);
     }
 
     @Override
-    public void decompress(byte[] source, int position, int length, ByteSink sink) {
-        int end = position + length;
-        if (!isFramed(source, position, length)) {
-            decompressBlock(source, position, length, sink);
-            return;
-        }
-        for (int at = position + HEADER_BYTES; at < end; ) {
-            if (end - at < 4) {
-                throw Codec.malformed("The snappy data ends within a block's length");
+    public Decoder decoder(byte[] source, int position, int length, boolean isStrict) {
+        if (isStrict && isFramed(source, position, length)) {
+            int version = (int) INT.get(source, position + MAGIC.length);
+            if (version < VERSION) {
+                throw Codec.malformed("The snappy data has the unknown version " + version);
             }
-            int block = (int) INT.get(source, at);
-            at += 4;
-            if (block < 0 || block > end - at) {
-                throw Codec.malformed("A snappy block says that it has " + block + " bytes; there are " + (end - at));
-            }
-            decompressBlock(source, at, block, sink);
-            at += block;
         }
+        return new Blocks(source, position, length);
     }
 
-    private static void decompressBlock(byte[] source, int position, int length, ByteSink sink) {
+    @Override
+    public long decoderBytes(byte[] source, int position, int length) {
+        Blocks blocks = new Blocks(source, position, length);
+        int largest = 0;
         try {
-            int size = Snappy.uncompressedLength(source, position, length);
-            if (size < 0 || size > (long) length * MAX_EXPANSION) {
-                throw Codec.malformed("A snappy block of " + length + " bytes says that it expands to " + size);
+            while (blocks.advance()) {
+                largest = Math.max(largest, blocks.uncompressedBytes);
             }
-            if (size > sink.limit() - sink.size()) {
-                throw sink.tooFar();
+        } catch (InvalidBatchException e) {
+            // A decoder stops at the same block.
+        }
+        return largest;
+    }
+
+    /** A cursor over the blocks. A block is decompressed as a whole, because it may refer to any of its bytes. */
+    private static final class Blocks implements Decoder {
+        private final byte[] source;
+        private final int end;
+        private final boolean isFramed;
+
+        // The current block.
+        private int position;
+        private int length;
+        private int uncompressedBytes;
+
+        Blocks(byte[] source, int position, int length) {
+            this.source = source;
+            this.end = position + length;
+            this.isFramed = isFramed(source, position, length);
+            this.position = isFramed ? position + HEADER_BYTES : position;
+        }
+
+        /** Moves to the next block. Returns false if there is none. */
+        boolean advance() {
+            position += length;
+            length = end - position;
+            if (length == 0) {
+                return false;
             }
-            sink.reserve(size);
-            sink.advance(Snappy.uncompress(source, position, length, sink.bytes(), sink.size()));
-        } catch (IOException | SnappyError e) {
-            throw Codec.malformed("The snappy data", e);
+            if (isFramed) {
+                if (length < 4) {
+                    throw Codec.malformed("The snappy data ends within a block's length");
+                }
+                length = (int) INT.get(source, position);
+                position += 4;
+                if (length < 0 || length > end - position) {
+                    throw Codec.malformed(
+                            "A snappy block says that it has " + length + " bytes; there are " + (end - position));
+                }
+            }
+            try {
+                uncompressedBytes = Snappy.uncompressedLength(source, position, length);
+            } catch (IOException | SnappyError e) {
+                throw Codec.malformed("The snappy data", e);
+            }
+            if (uncompressedBytes < 0 || uncompressedBytes > (long) length * MAX_EXPANSION) {
+                throw Codec.malformed(
+                        "A snappy block of " + length + " bytes says that it expands to " + uncompressedBytes);
+            }
+            return true;
+        }
+
+        @Override
+        public boolean next(ByteSink sink) {
+            if (!advance()) {
+                return false;
+            }
+            sink.checkLimit(uncompressedBytes);
+            sink.reserve(uncompressedBytes);
+            try {
+                sink.advance(Snappy.uncompress(source, position, length, sink.bytes(), sink.size()));
+                return true;
+            } catch (IOException | SnappyError e) {
+                throw Codec.malformed("The snappy data", e);
+            }
         }
     }
 

@@ -27,6 +27,7 @@ class BatchBombTest {
     void givesUpGzipOfTwoGigabytes() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream gzip = new GZIPOutputStream(bytes, 1 << 16)) {
+            gzip.write(largeRecord(16));
             writeZeros(gzip, 256);
         }
         // Members one behind the other are one stream: so a quarter of a gigabyte becomes two.
@@ -41,6 +42,7 @@ class BatchBombTest {
     void givesUpZstdOfFourGigabytesWithoutContentSize() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (ZstdOutputStream zstd = new ZstdOutputStream(bytes)) {
+            zstd.write(largeRecord(16));
             writeZeros(zstd, 512);
         }
         byte[] frame = bytes.toByteArray();
@@ -53,19 +55,19 @@ class BatchBombTest {
 
     @Test
     void givesUpZstdThatSaysItIsLarge() {
-        byte[] zeros = new byte[64 * MIB];
+        byte[] zeros = largeRecord(64 * MIB);
         assertTooFar(Compression.ZSTD, compress(Compression.ZSTD, zeros));
     }
 
     @Test
     void givesUpLz4() {
-        byte[] zeros = new byte[64 * MIB];
+        byte[] zeros = largeRecord(64 * MIB);
         assertTooFar(Compression.LZ4, compress(Compression.LZ4, zeros));
     }
 
     @Test
     void givesUpSnappy() {
-        byte[] zeros = new byte[64 * MIB];
+        byte[] zeros = largeRecord(64 * MIB);
         assertTooFar(Compression.SNAPPY, compress(Compression.SNAPPY, zeros));
     }
 
@@ -98,8 +100,8 @@ class BatchBombTest {
     @Test
     void givesUpByRatioBeforeTheByteLimit() {
         DecodeLimits strict = new DecodeLimits(1000, Integer.MAX_VALUE, 10);
-        byte[] bytes = batch(Compression.ZSTD, 1, compress(Compression.ZSTD, new byte[8 * MIB]));
-        assertThatThrownBy(() -> new BatchReader(strict).open(ByteBuffer.wrap(bytes), 0))
+        byte[] bytes = oneRecord(Compression.ZSTD, 8 * MIB);
+        assertThatThrownBy(() -> BatchReader.readAll(ByteBuffer.wrap(bytes), 0, strict))
                 .isInstanceOfSatisfying(
                         InvalidBatchException.class,
                         e -> assertThat(e.code()).isEqualTo(ErrorCode.BATCH_EXPANDS_TOO_FAR))
@@ -143,6 +145,19 @@ class BatchBombTest {
         assertThat(BatchReader.readAll(ByteBuffer.wrap(bytes), 0, LIMITS)).hasSize(1);
     }
 
+    /** Returns the first bytes of a record that says that it has a gigabyte. */
+    private static byte[] largeRecord(int bytes) {
+        byte[] record = new byte[bytes];
+        Varints.write(record, 0, 1 << 30);
+        return record;
+    }
+
+    private static byte[] oneRecord(Compression compression, int valueBytes) {
+        BatchBuilder builder = new BatchBuilder(0);
+        builder.append(1, null, new byte[valueBytes]);
+        return RandomRecords.copy(builder.build(compression));
+    }
+
     private static void writeZeros(OutputStream out, int mebibytes) throws IOException {
         byte[] zeros = new byte[MIB];
         for (int i = 0; i < mebibytes; i++) {
@@ -151,9 +166,7 @@ class BatchBombTest {
     }
 
     private static byte[] compress(Compression compression, byte[] plain) {
-        ByteSink sink = new ByteSink();
-        Codec.of(compression).compress(plain, 0, plain.length, sink);
-        return Arrays.copyOf(sink.bytes(), sink.size());
+        return RawBatches.compress(compression, plain);
     }
 
     private static void assertTooFar(Compression compression, byte[] records) {
@@ -163,7 +176,10 @@ class BatchBombTest {
     private static void assertRefused(Compression compression, byte[] records, ErrorCode code) {
         byte[] bytes = batch(compression, 1, records);
         BatchReader reader = new BatchReader(LIMITS);
-        assertThatThrownBy(() -> reader.open(ByteBuffer.wrap(bytes), 0))
+        assertThatThrownBy(() -> {
+                    reader.open(ByteBuffer.wrap(bytes), 0);
+                    reader.next();
+                })
                 .isInstanceOfSatisfying(
                         InvalidBatchException.class, e -> assertThat(e.code()).isEqualTo(code));
         assertThat(reader.next()).isFalse();
@@ -172,12 +188,6 @@ class BatchBombTest {
     }
 
     private static byte[] batch(Compression compression, int count, byte[] records) {
-        ByteBuffer batch = ByteBuffer.allocate(BatchHeader.SIZE + records.length);
-        batch.putInt(BatchLayout.LENGTH, batch.capacity() - 12).put(BatchLayout.MAGIC, (byte) 2);
-        batch.putShort(BatchLayout.ATTRIBUTES, (short) compression.id());
-        batch.putInt(BatchLayout.LAST_OFFSET_DELTA, count - 1).putInt(BatchLayout.RECORD_COUNT, count);
-        batch.put(BatchHeader.SIZE, records);
-        batch.putInt(BatchLayout.CRC, BatchLayout.crcOf(batch, 0, batch.capacity()));
-        return RandomRecords.copy(batch);
+        return RawBatches.around(compression, count, records).array();
     }
 }

@@ -114,29 +114,10 @@ class BatchValidatorTest {
     }
 
     @Test
-    void refusesTimestampsAndProducersThatDoNotFit() {
-        assertInvalid(b -> b.putLong(BatchLayout.MAX_TIMESTAMP, 1), "timestamps");
-        assertInvalid(b -> b.putLong(BatchLayout.BASE_TIMESTAMP, -2), "timestamps");
+    void refusesProducersThatDoNotFit() {
         assertInvalid(b -> b.putLong(BatchLayout.PRODUCER_ID, 5), "Producer id 5");
         assertInvalid(b -> b.putLong(BatchLayout.PRODUCER_ID, -2), "Producer id -2");
         assertInvalid(b -> b.putLong(BatchLayout.PRODUCER_ID, 5).putShort(BatchLayout.PRODUCER_EPOCH, (short) 0), "-1");
-    }
-
-    /** As sarama did until 2025. */
-    @Test
-    void theMaximumTimestampCanBeComputedFromTheRecords() {
-        for (Compression codec : Compression.values()) {
-            ByteBuffer batch = builder().build(codec, -1, (short) -1, -1);
-            long max = BatchHeader.read(batch, 0).maxTimestamp();
-            batch.putLong(BatchLayout.MAX_TIMESTAMP, -1);
-            batch.putInt(BatchLayout.CRC, BatchLayout.crcOf(batch, 0, batch.limit()));
-            assertThat(BatchValidator.verifyProduced(batch, 1000).lacksMaxTimestamp())
-                    .isTrue();
-            BatchHeader.writeMaxTimestamp(batch, 0, DecodeLimits.DEFAULT);
-            assertThat(BatchValidator.verifyProduced(batch, 1000).maxTimestamp())
-                    .isEqualTo(max)
-                    .isPositive();
-        }
     }
 
     @Test

@@ -13,9 +13,11 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchValidator;
+import io.millrace.record.BatchValidator.Timestamps;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.Appended;
+import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.NewBatch;
@@ -25,7 +27,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import jdk.jfr.FlightRecorder;
@@ -36,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * topic uses the broker's time, and passes the batch to the shard. No other code before the proposal may change a
  * batch. Thread safe; the order of calls from one thread is kept.
  *
+ * <p>The methods with an {@link AppendOrder} are for batches that a client has encoded: they validate compressed and
+ * large batches on other threads. The other methods validate on the caller's thread.
+ *
  * @param appended called with the duration of each append in nanoseconds: must not block or throw
  */
 public record Appends(
@@ -43,9 +50,36 @@ public record Appends(
         Topics topics,
         DiskSpace space,
         FullDisks otherDisks,
+        ValidationThreads validation,
         InstantSource wallClock,
         LongSupplier nanos,
         LongConsumer appended) {
+    /**
+     * The uncompressed size that a topic with deduplication by id always allows. The shard's writer stores a batch
+     * uncompressed if it removes a message from it.
+     */
+    private static final int DEDUPLICATED_BYTES = 16 << 20;
+
+    /** Creates appends without validation threads. */
+    public Appends(
+            Partitions partitions,
+            Topics topics,
+            DiskSpace space,
+            FullDisks otherDisks,
+            InstantSource wallClock,
+            LongSupplier nanos,
+            LongConsumer appended) {
+        this(
+                partitions,
+                topics,
+                space,
+                otherDisks,
+                ValidationThreads.start((name, threads) -> Runnable::run),
+                wallClock,
+                nanos,
+                appended);
+    }
+
     /**
      * A batch as a front-end received it: not verified yet.
      *
@@ -53,9 +87,28 @@ public record Appends(
      * @param expectedEnd the required log end of the partition; {@link NewBatch#ANY_END}: any
      * @param anyFirstSequence whether an unknown producer may begin at another sequence than 0, as Kafka allows it
      */
-    public record Received(Place place, ByteBuffer batch, long expectedEnd, boolean anyFirstSequence) {
+    public record Received(
+            Place place, ByteBuffer batch, long expectedEnd, boolean anyFirstSequence, TimestampLimits timestamps) {
         public Received(Place place, ByteBuffer batch, long expectedEnd) {
-            this(place, batch, expectedEnd, false);
+            this(place, batch, expectedEnd, false, TimestampLimits.NONE);
+        }
+    }
+
+    /** As {@link #append(Caller, UUID, String, int, ByteBuffer, long, long)}, in the order of a connection. */
+    public CompletableFuture<Appended> append(
+            AppendOrder order,
+            Caller caller,
+            @Nullable UUID topicId,
+            String topic,
+            int partition,
+            ByteBuffer batch,
+            long expectedEnd,
+            long deadlineNanos) {
+        try {
+            Place place = partitions.placeToWrite(caller, topicId, topic, partition);
+            return append(order, new Received(place, batch, expectedEnd), deadlineNanos);
+        } catch (FaultException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
@@ -84,17 +137,44 @@ public record Appends(
     /** Appends one batch. The future fails with a {@link FaultException}; it never throws. */
     public CompletableFuture<Appended> append(Received received, long deadlineNanos) {
         try {
-            ProduceEvent event = FlightRecorder.isInitialized() ? ProduceEvent.begun() : null;
-            long begun = nanos.getAsLong();
-            int bytes = received.batch().remaining();
-            NewBatch checked = checked(received);
-            CompletableFuture<Appended> written =
-                    withTime(checked.header(), received.place().shard().append(checked, deadlineNanos));
-            Runnable recorded = event == null ? () -> {} : () -> event.ended(received.place(), bytes);
-            return named(timed(begun, written, recorded), List.of(received.place()));
+            Function<NewBatch, CompletableFuture<Appended>> write = writer(received, deadlineNanos);
+            return write.apply(checked(received));
         } catch (FaultException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** As {@link #append(Received, long)}, in the order of a connection. Does not block. */
+    public CompletableFuture<Appended> append(AppendOrder order, Received received, long deadlineNanos) {
+        Function<NewBatch, CompletableFuture<Appended>> write = writer(received, deadlineNanos);
+        CompletableFuture<Appended> result = new CompletableFuture<>();
+        order.add(() -> checkedAsync(received, deadlineNanos)
+                .thenAccept(checked -> forward(write.apply(checked), result))
+                .whenComplete((nothing, failure) -> {
+                    if (failure != null) {
+                        result.completeExceptionally(refusal(failure, received));
+                    }
+                }));
+        return result;
+    }
+
+    private static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
+        var unused = from.handle(
+                (value, failure) -> failure == null ? to.complete(value) : to.completeExceptionally(failure));
+    }
+
+    /** Begins to time an append, and returns the function that passes the validated batch to its shard. */
+    private Function<NewBatch, CompletableFuture<Appended>> writer(Received received, long deadlineNanos) {
+        ProduceEvent event = FlightRecorder.isInitialized() ? ProduceEvent.begun() : null;
+        long begun = nanos.getAsLong();
+        Place place = received.place();
+        int bytes = received.batch().remaining();
+        Runnable recorded = event == null ? () -> {} : () -> event.ended(place, bytes);
+        return checked -> {
+            CompletableFuture<Appended> written =
+                    withTime(checked.header(), place.shard().append(checked, deadlineNanos));
+            return named(timed(begun, written, recorded), List.of(place));
+        };
     }
 
     /** Adds the time that the broker gave to the records, where the topic uses the broker's time. */
@@ -145,8 +225,45 @@ public record Appends(
     }
 
     private NewBatch checked(Received received) {
+        try {
+            TopicConfig config = topics.effectiveConfig(received.place().topic());
+            BatchHeader header = checkHeader(received, config);
+            return Decompression.streamed(received.batch(), limits -> checkRecords(received, config, header, limits));
+        } catch (InvalidBatchException e) {
+            throw refusal(e, received);
+        }
+    }
+
+    /** Validates a batch, on another thread unless that is cheap. Never throws. */
+    private CompletableFuture<NewBatch> checkedAsync(Received received, long deadlineNanos) {
+        try {
+            TopicConfig config = topics.effectiveConfig(received.place().topic());
+            BatchHeader header = checkHeader(received, config);
+            if (ValidationThreads.isCheap(header)) {
+                return CompletableFuture.completedFuture(checkRecords(received, config, header, DecodeLimits.DEFAULT));
+            }
+            return validation.run(received.batch(), header, limits -> {
+                if (nanos.getAsLong() - deadlineNanos > 0) {
+                    throw Fault.of(
+                                    ErrorCode.DEADLINE_EXCEEDED,
+                                    received.place().resource(),
+                                    "The deadline passed while the batch waited for validation. Send it again.")
+                            .asException();
+                }
+                return checkRecords(received, config, header, limits);
+            });
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Checks everything that does not need the records. */
+    private BatchHeader checkHeader(Received received, TopicConfig config) {
         Place place = received.place();
         ByteBuffer batch = received.batch();
+        if (batch.remaining() > config.maxBatchBytes()) {
+            throw tooLarge(place, config, batch.remaining()).asException();
+        }
         if (place.topic().isLeftToLeader()) {
             var unused =
                     place.status(); // its fault is retriable, unlike that of the shard for a partition that it lacks
@@ -158,19 +275,29 @@ public record Appends(
         if (full != null) {
             throw full.asException();
         }
-        TopicConfig config = topics.effectiveConfig(place.topic());
-        try {
-            BatchHeader header = BatchValidator.verifyProduced(batch, config.maxBatchBytes());
-            ByteBuffer stamped = config.timestamps() == TopicConfig.Timestamps.LOG_APPEND_TIME
-                    ? stamped(batch)
-                    : header.lacksMaxTimestamp() ? withMaxTimestamp(batch) : batch;
-            MessageIds ids = config.idWindowMillis() == 0
-                    ? null
-                    : MessageIds.of(stamped, TimeUnit.MILLISECONDS.toMicros(config.idWindowMillis()));
-            return new NewBatch(place.id(), stamped, received.expectedEnd(), ids, received.anyFirstSequence());
-        } catch (InvalidBatchException e) {
-            throw new FaultException(fault(e, place, config, batch.remaining()), e);
+        return BatchValidator.verifyProduced(batch, config.maxBatchBytes());
+    }
+
+    /** Validates the records, and gives the header the timestamp that searches by time rely on. */
+    private NewBatch checkRecords(Received received, TopicConfig config, BatchHeader header, DecodeLimits limits) {
+        boolean hasIds = config.idWindowMillis() != 0;
+        DecodeLimits allowed = hasIds ? limits.upTo(Math.max(DEDUPLICATED_BYTES, config.maxBatchBytes())) : limits;
+        ByteBuffer batch = received.batch();
+        Timestamps timestamps = BatchValidator.verifyRecords(batch, header, allowed);
+        if (config.timestamps() == TopicConfig.Timestamps.LOG_APPEND_TIME) {
+            batch = copy(batch);
+            BatchHeader.writeLogAppendTime(batch, 0, wallClock.millis());
+        } else {
+            received.timestamps()
+                    .check(timestamps, wallClock.millis(), received.place().resource());
+            // Some clients leave the maximum timestamp out, and some write that of the last record.
+            if (timestamps.max() != header.maxTimestamp()) {
+                batch = batch.isReadOnly() ? copy(batch) : batch;
+                BatchHeader.writeMaxTimestamp(batch, batch.position(), timestamps.max());
+            }
         }
+        MessageIds ids = hasIds ? MessageIds.of(batch, TimeUnit.MILLISECONDS.toMicros(config.idWindowMillis())) : null;
+        return new NewBatch(received.place().id(), batch, received.expectedEnd(), ids, received.anyFirstSequence());
     }
 
     /**
@@ -190,31 +317,29 @@ public record Appends(
                                 + " for a majority. Reads continue; appends resume when there is space.");
     }
 
-    private ByteBuffer stamped(ByteBuffer batch) {
-        ByteBuffer copy = copy(batch);
-        BatchHeader.writeLogAppendTime(copy, 0, wallClock.millis());
-        return copy;
-    }
-
-    /** Some clients, such as sarama before 2025, leave the maximum timestamp out. Searches by time need it. */
-    private static ByteBuffer withMaxTimestamp(ByteBuffer batch) {
-        ByteBuffer copy = copy(batch);
-        BatchHeader.writeMaxTimestamp(copy, 0, DecodeLimits.DEFAULT);
-        return copy;
-    }
-
     private static ByteBuffer copy(ByteBuffer batch) {
         return ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
     }
 
-    private static Fault fault(InvalidBatchException e, Place place, TopicConfig config, int bytes) {
-        return e.code() == ErrorCode.BATCH_TOO_LARGE
-                ? Fault.of(
-                        e.code(),
-                        place.resource(),
-                        "The batch has " + bytes + " bytes; the topic allows " + config.maxBatchBytes()
-                                + " (max.batch.bytes). Send smaller batches, or raise the topic's limit.",
-                        new Fault.LimitHit(TopicConfig.MAX_BATCH_BYTES, config.maxBatchBytes(), bytes))
-                : Fault.of(e.code(), place.resource(), String.valueOf(e.getMessage()));
+    private static FaultException refusal(Throwable failure, Received received) {
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        String resource = received.place().resource();
+        if (!(cause instanceof InvalidBatchException invalid)) {
+            return new FaultException(Waiting.faultOf(cause, resource), cause);
+        }
+        String advice = invalid.code() == ErrorCode.BATCH_EXPANDS_TOO_FAR
+                ? ". Readers could not decode the batch. Send smaller batches or records, or do not compress them."
+                : "";
+        return new FaultException(Fault.of(invalid.code(), resource, invalid.getMessage() + advice), invalid);
+    }
+
+    private static Fault tooLarge(Place place, TopicConfig config, int bytes) {
+        return Fault.of(
+                ErrorCode.BATCH_TOO_LARGE,
+                place.resource(),
+                "The batch has " + bytes + " bytes; the topic allows " + config.maxBatchBytes()
+                        + " (max.batch.bytes). Send smaller batches, or raise the topic's limit.",
+                new Fault.LimitHit(TopicConfig.MAX_BATCH_BYTES, config.maxBatchBytes(), bytes));
     }
 }

@@ -5,6 +5,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.produce.Appends.Received;
+import io.millrace.broker.produce.TimestampLimits;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
@@ -114,7 +115,7 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
             Place place = core.core().partitions().placeToWrite(call.caller(), id, name, data.index());
             return core.core()
                     .appends()
-                    .append(new Received(place, batch, NewBatch.ANY_END, isFirst), deadline)
+                    .append(new Received(place, batch, NewBatch.ANY_END, isFirst, TimestampLimits.NONE), deadline)
                     .handle((appended, failure) -> {
                         if (failure != null) {
                             return failed(data.index(), failure, id != null);

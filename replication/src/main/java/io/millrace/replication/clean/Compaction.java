@@ -4,9 +4,9 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchReader;
 import io.millrace.record.Batches;
-import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.clean.Sweep.Swept;
+import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.StoredBatches;
 import io.millrace.replication.shard.StoredBatches.Look;
 import io.millrace.replication.shard.StoredBatches.Stored;
@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * <p>A round first reads the records that were appended since the previous round, and collects the latest offset of
  * each key, for as many keys as fit in memory. Then a {@link Sweep} covers all records up to there. A tombstone, a
  * record with a key and no value, is removed some time after all records that it deletes. Records without a key are
- * kept.
+ * kept. So are tombstones behind records that cannot be read, because those may have the deleted key.
  *
  * <p>A compaction has no state of its own: the next leader continues where this one stopped.
  *
@@ -127,7 +127,6 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
 
     /** @return the offset up to which keys were collected; -1: stopped */
     private long learn(LatestOffsets latest, long from, long end) {
-        BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
         long next = from;
         while (next < end && !latest.isFull()) {
             Stored extent;
@@ -147,24 +146,29 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
                 return -1;
             }
             for (Batches.Batch batch : new Batches(extent.batches())) {
-                learn(latest, reader, extent.batches(), batch.position());
+                learn(latest, extent.batches(), batch.position());
             }
             next = extent.row().lastOffset() + 1;
         }
         return next;
     }
 
-    private static void learn(LatestOffsets latest, BatchReader reader, ByteBuffer batches, int position) {
+    private static void learn(LatestOffsets latest, ByteBuffer batches, int position) {
         try {
-            reader.open(batches, position);
-            while (reader.next()) {
-                ByteBuffer key = reader.keyView();
-                if (key != null) {
-                    latest.put(key, reader.offset());
+            Decompression.bounded(limits -> {
+                try (BatchReader reader = new BatchReader(limits)) {
+                    reader.open(batches, position);
+                    while (reader.next()) {
+                        ByteBuffer key = reader.keyView();
+                        if (key != null) {
+                            latest.put(key, reader.offset());
+                        }
+                    }
+                    return latest;
                 }
-            }
+            });
         } catch (InvalidBatchException e) {
-            // The batch cannot be decoded: it is kept, and supersedes no record.
+            // The batch is kept. Its records after the defect supersede no record.
         }
     }
 
@@ -173,6 +177,7 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         private final LatestOffsets latest;
         private final long removable;
         private long tombstones;
+        private boolean keepsTombstones;
 
         Superseded(LatestOffsets latest, long removable) {
             this.latest = latest;
@@ -188,7 +193,8 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
             if (record.offset() < latest.get(key)) {
                 return true;
             }
-            if (record.valueLength() >= 0) {
+            // A tombstone that must be kept is not counted: it starts to wait in the first round that can remove it.
+            if (keepsTombstones || record.valueLength() >= 0) {
                 return false;
             }
             if (record.offset() < removable) {
@@ -196,6 +202,11 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
             }
             tombstones++;
             return false;
+        }
+
+        @Override
+        public void skipped() {
+            keepsTombstones = true;
         }
     }
 }

@@ -6,6 +6,7 @@ import io.millrace.record.BatchReader;
 import io.millrace.record.Batches;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
+import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.StoredBatches.Stored;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
@@ -24,33 +25,42 @@ record Filtered(ExtentRow row, List<Kept> kept, int dropped, int undecoded) {
 
     record Kept(long baseOffset, long lastOffset, int records, ByteBuffer batch) {}
 
-    /** @param reader is reused between calls */
-    static Filtered of(Stored extent, RecordFilter filter, BatchReader reader) {
+    static Filtered of(Stored extent, RecordFilter filter) {
         List<Kept> kept = new ArrayList<>();
         int dropped = 0;
         int undecoded = 0;
         for (Batches.Batch each : new Batches(extent.batches())) {
             BatchHeader header = each.header();
             ByteBuffer batch = extent.batches().slice(each.position(), header.sizeInBytes());
-            BitSet gone = new BitSet();
+            Kept rest;
             try {
-                reader.open(batch, 0);
-                while (reader.next()) {
-                    if (filter.drops(reader)) {
-                        gone.set(reader.offsetDelta());
-                    }
-                }
+                rest = Decompression.bounded(limits -> filter(batch, filter, limits));
             } catch (InvalidBatchException e) {
                 undecoded++;
-                gone.clear();
+                filter.skipped();
+                rest = new Kept(header.baseOffset(), header.lastOffset(), header.recordCount(), batch);
             }
-            int left = header.recordCount() - gone.cardinality();
-            dropped += gone.cardinality();
-            if (left > 0) {
-                ByteBuffer rest = gone.isEmpty() ? batch : BatchFilter.cleaned(batch, gone::get, DecodeLimits.DEFAULT);
-                kept.add(new Kept(header.baseOffset(), header.lastOffset(), left, rest));
+            dropped += header.recordCount() - rest.records();
+            if (rest.records() > 0) {
+                kept.add(rest);
             }
         }
         return new Filtered(extent.row(), kept, dropped, undecoded);
+    }
+
+    private static Kept filter(ByteBuffer batch, RecordFilter filter, DecodeLimits limits) {
+        BitSet gone = new BitSet();
+        BatchHeader header;
+        try (BatchReader reader = new BatchReader(limits)) {
+            header = reader.open(batch, 0);
+            while (reader.next()) {
+                if (filter.drops(reader)) {
+                    gone.set(reader.offsetDelta());
+                }
+            }
+        }
+        int left = header.recordCount() - gone.cardinality();
+        ByteBuffer rest = gone.isEmpty() || left == 0 ? batch : BatchFilter.cleaned(batch, gone::get, limits);
+        return new Kept(header.baseOffset(), header.lastOffset(), left, rest);
     }
 }

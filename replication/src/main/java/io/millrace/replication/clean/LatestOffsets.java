@@ -34,7 +34,7 @@ final class LatestOffsets {
         return keys >= maxKeys;
     }
 
-    /** @param offset must be above all earlier ones */
+    /** Records an offset of a key, unless a later one is known. */
     void put(ByteBuffer key, long offset) {
         hash(key);
         if ((keys + 1) * 4L > slots.length / FIELDS * 3L) {
@@ -46,7 +46,7 @@ final class LatestOffsets {
             slots[slot + 1] = low();
             keys++;
         }
-        slots[slot + 2] = offset;
+        slots[slot + 2] = Math.max(slots[slot + 2], offset);
     }
 
     /** Returns the latest offset of a key; -1: the map does not contain it. */

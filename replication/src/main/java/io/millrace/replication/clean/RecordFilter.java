@@ -5,6 +5,13 @@ import io.millrace.record.BatchReader;
 /** Decides which stored records are dropped. */
 @FunctionalInterface
 public interface RecordFilter {
-    /** @param record the record at the reader's current position; the filter must not advance the reader */
+    /**
+     * Returns whether a record is dropped. It may be called more than once for a record.
+     *
+     * @param record the record at the reader's current position; the filter must not advance the reader
+     */
     boolean drops(BatchReader record);
+
+    /** Notifies the filter that the sweep has passed records that it could not filter, and that remain stored. */
+    default void skipped() {}
 }

@@ -2,8 +2,6 @@ package io.millrace.replication.clean;
 
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.record.BatchReader;
-import io.millrace.record.DecodeLimits;
 import io.millrace.replication.shard.StoredBatches;
 import io.millrace.replication.shard.StoredBatches.Stored;
 import io.millrace.replication.state.PartitionId;
@@ -15,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * offsets, batches, producers and leader epochs. Reads and appends continue during a sweep, at any offset. If a sweep
  * stops or the leader changes, the completed part remains in effect.
  *
- * <p>Memory: the size of the largest extent, and {@link Run#ENOUGH_BYTES}. Used once, by one thread.
+ * <p>Memory: the size of the largest extent, {@link Run#ENOUGH_BYTES}, and one decoder. Used once, by one thread.
  */
 final class Sweep {
     /** An extent of at least this size is not rewritten if no record is dropped from it. */
@@ -26,7 +24,6 @@ final class Sweep {
     private final RecordFilter filter;
     private final boolean joins;
     private final Pace pace;
-    private final BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
 
     private @Nullable Run run;
     private long dropped;
@@ -72,6 +69,7 @@ final class Sweep {
                     throw e;
                 }
                 damaged++;
+                filter.skipped();
                 next = range.to();
                 if (!flush()) {
                     return ended(false);
@@ -98,7 +96,7 @@ final class Sweep {
     }
 
     private boolean add(Stored extent) {
-        Filtered filtered = Filtered.of(extent, filter, reader);
+        Filtered filtered = Filtered.of(extent, filter);
         undecoded += filtered.undecoded();
         if (filtered.dropped() == 0 && extent.row().length() >= LARGE_BYTES) {
             return flush();

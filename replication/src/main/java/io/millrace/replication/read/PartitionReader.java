@@ -11,6 +11,7 @@ import io.millrace.replication.ReadBatches;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.extent.DamagedExtent;
 import io.millrace.replication.extent.DamagedExtents;
+import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.extent.ExtentReader;
 import io.millrace.replication.extent.ExtentReader.DamageException;
 import io.millrace.replication.extent.ExtentReader.Place;
@@ -30,6 +31,7 @@ import io.millrace.storage.index.ExtentRows;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -269,14 +271,8 @@ public final class PartitionReader {
                 return null;
             }
             try {
-                BatchReader records = new BatchReader(DecodeLimits.DEFAULT);
-                records.open(batch, 0);
-                while (records.next()) {
-                    if (records.timestamp() >= timestamp && records.offset() >= partition.logStart()) {
-                        return new OffsetAtTime(records.offset(), records.timestamp(), header.partitionLeaderEpoch());
-                    }
-                }
-                return null;
+                return Decompression.streamed(batch, limits -> first(batch, timestamp, limits))
+                        .orElse(null);
             } catch (InvalidBatchException e) {
                 throw Fault.of(
                                 ErrorCode.CORRUPT,
@@ -284,6 +280,18 @@ public final class PartitionReader {
                                 "the records of a batch cannot be decoded: " + e.getMessage(),
                                 new Fault.CorruptRange(header.baseOffset(), header.lastOffset() + 1))
                         .asException();
+            }
+        }
+
+        private Optional<OffsetAtTime> first(ByteBuffer batch, long timestamp, DecodeLimits limits) {
+            try (BatchReader records = new BatchReader(limits)) {
+                int epoch = records.open(batch, 0).partitionLeaderEpoch();
+                while (records.next()) {
+                    if (records.timestamp() >= timestamp && records.offset() >= partition.logStart()) {
+                        return Optional.of(new OffsetAtTime(records.offset(), records.timestamp(), epoch));
+                    }
+                }
+                return Optional.empty();
             }
         }
 

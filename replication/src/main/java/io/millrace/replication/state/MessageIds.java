@@ -1,7 +1,9 @@
 package io.millrace.replication.state;
 
+import io.millrace.error.ErrorCode;
 import io.millrace.record.BatchReader;
 import io.millrace.record.DecodeLimits;
+import io.millrace.record.InvalidBatchException;
 import io.millrace.record.ReservedHeaders;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -14,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * record, has zeros. Immutable.
  */
 public final class MessageIds {
+    /** The maximum number of records in a batch with ids. Each takes 16 bytes, whether it has an id or not. */
+    public static final int MAX_RECORDS = 1 << 19;
+
     private final long windowMicros;
     private final long[] halves;
 
@@ -29,24 +34,34 @@ public final class MessageIds {
      * @param batch from position to limit
      * @param windowMicros how long an id is stored
      * @return null: no message has an id
-     * @throws io.millrace.record.InvalidBatchException if the records cannot be read
+     * @throws InvalidBatchException if the records cannot be read, or are too many
      */
     public static @Nullable MessageIds of(ByteBuffer batch, long windowMicros) {
-        BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
-        int count = reader.open(batch, batch.position()).lastOffsetDelta() + 1;
-        MessageDigest digest = sha256();
-        long[] halves = new long[2 * count];
-        boolean isEmpty = true;
-        while (reader.next()) {
-            byte[] id = ReservedHeaders.messageId(reader.headers());
-            if (id != null) {
-                ByteBuffer hash = ByteBuffer.wrap(digest.digest(id));
-                halves[2 * reader.offsetDelta()] = hash.getLong();
-                halves[2 * reader.offsetDelta() + 1] = hash.getLong();
-                isEmpty = false;
+        try (BatchReader reader = new BatchReader(DecodeLimits.DEFAULT)) {
+            int count = reader.open(batch, batch.position()).lastOffsetDelta() + 1;
+            MessageDigest digest = sha256();
+            long[] halves = null;
+            while (reader.next()) {
+                byte[] id = ReservedHeaders.messageId(reader.headers());
+                if (id != null) {
+                    halves = halves == null ? halves(count) : halves;
+                    ByteBuffer hash = ByteBuffer.wrap(digest.digest(id));
+                    halves[2 * reader.offsetDelta()] = hash.getLong();
+                    halves[2 * reader.offsetDelta() + 1] = hash.getLong();
+                }
             }
+            return halves == null ? null : new MessageIds(windowMicros, halves);
         }
-        return isEmpty ? null : new MessageIds(windowMicros, halves);
+    }
+
+    private static long[] halves(int count) {
+        if (count > MAX_RECORDS) {
+            throw new InvalidBatchException(
+                    ErrorCode.INVALID_BATCH,
+                    "The batch has message ids and " + count + " records; the limit is " + MAX_RECORDS
+                            + ". Send smaller batches.");
+        }
+        return new long[2 * count];
     }
 
     private static MessageDigest sha256() {
