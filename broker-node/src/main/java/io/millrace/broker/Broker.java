@@ -51,6 +51,7 @@ import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.ops.MetricsVisitors;
 import io.millrace.broker.ops.OpsServer;
 import io.millrace.broker.ops.Readiness;
+import io.millrace.broker.produce.ValidationThreads;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.QueueSizes;
 import io.millrace.broker.repair.OtherReplicas;
@@ -233,6 +234,7 @@ public final class Broker implements AutoCloseable {
                         readers,
                         timers,
                         parts.pool("checks", CHECK_THREADS),
+                        ValidationThreads.start(parts::pool),
                         parts.stateThread("groups", environment.time()),
                         parts.pool("group-calls", GROUP_THREADS),
                         parts.stateThread("queues", environment.time()),

@@ -43,6 +43,7 @@ import io.millrace.broker.produce.Appends;
 import io.millrace.broker.produce.DiskSpace;
 import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.PlainRecords;
+import io.millrace.broker.produce.ValidationThreads;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.DeadLetters;
 import io.millrace.broker.queue.admin.QueueAdmin;
@@ -90,6 +91,7 @@ final class CoreParts {
             ExecutorService readers,
             ScheduledExecutorService timers,
             ExecutorService checks,
+            ValidationThreads validation,
             ScheduledExecutorService groups,
             ExecutorService groupCalls,
             ScheduledExecutorService queues,
@@ -160,6 +162,7 @@ final class CoreParts {
                 topics,
                 probed,
                 membership == null ? new FullDisks(nanos) : membership.fullDisks(),
+                pools.validation(),
                 environment.time(),
                 nanos,
                 metrics.times("millrace.produce", "From a batch's arrival to its acknowledgement"));

@@ -60,26 +60,6 @@ public record Appends(
      */
     private static final int DEDUPLICATED_BYTES = 16 << 20;
 
-    /** Creates appends without validation threads. */
-    public Appends(
-            Partitions partitions,
-            Topics topics,
-            DiskSpace space,
-            FullDisks otherDisks,
-            InstantSource wallClock,
-            LongSupplier nanos,
-            LongConsumer appended) {
-        this(
-                partitions,
-                topics,
-                space,
-                otherDisks,
-                ValidationThreads.start((name, threads) -> Runnable::run),
-                wallClock,
-                nanos,
-                appended);
-    }
-
     /**
      * A batch as a front-end received it: not verified yet.
      *
