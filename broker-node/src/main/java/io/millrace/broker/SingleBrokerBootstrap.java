@@ -36,7 +36,7 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
     void form(MetadataShard metadata, UUID clusterId, int broker, SortedSet<Integer> shards) {
         awaitLeader();
         awaitLogs(shards);
-        retry(nanos, () -> {
+        retry(nanos, metadataLed, () -> {
             awaitLeader();
             if (metadata.image().clusterId() == null) {
                 writeFirstEntry(metadata, clusterId, broker, shards);
@@ -51,7 +51,7 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
      * Runs a change of the metadata, and repeats it for up to 30 s while it fails for lack of a leader or with an unknown
      * outcome. The change must be idempotent.
      */
-    static void retry(LongSupplier nanos, Runnable change) {
+    static void retry(LongSupplier nanos, Semaphore metadataLed, Runnable change) {
         long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
         while (true) {
             try {
@@ -64,7 +64,7 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
                 LOG.info("A metadata change of the start failed, and is retried: {}", e.fault());
             }
             try {
-                Thread.sleep(RETRY_MILLIS);
+                var unused = metadataLed.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 throw cutOff("shard/0", e);
             }
