@@ -20,7 +20,6 @@ import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.metadata.image.BrokerEntry;
-import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -92,10 +91,8 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 config.amqp().heartbeat(),
                 config.amqp().ackWindow(),
                 limits.maxBatchBytes() - PROPERTIES_BYTES);
-        AmqpServer server = new AmqpServer(
-                loops,
-                services,
-                new ConnectionLimit("AMQP", limits.connections(), limits.connectionsPerAddress(), around.nanos()));
+        AmqpServer server =
+                new AmqpServer(loops, services, around.connectionLimits().apply("AMQP"));
         Running running = new Running(server, others, loops, new ArrayList<>());
         queues.deleteAbandoned();
         try {

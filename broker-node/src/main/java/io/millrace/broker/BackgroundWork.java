@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.topic.LedTopics;
+import io.millrace.broker.net.ConnectionBudget;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.ops.NewProblems;
 import io.millrace.broker.queue.admin.DeadLetterTrigger;
@@ -168,6 +169,12 @@ record BackgroundWork(BrokerConfig config, Environment environment, StartedParts
         changes.onDeath(new DeadLetterTrigger(
                 letters::isCopied, topic -> attempt(what, () -> letters.copy(topic, timeoutNanos)), timers)::died);
         every(DEAD_LETTERS_EVERY, DEAD_LETTERS_EVERY, timers, what, () -> letters.copy(timeoutNanos));
+    }
+
+    static void checkOpenFiles(ConnectionBudget budget, ScheduledExecutorService timers) {
+        budget.logLimit();
+        long millis = ConnectionBudget.CHECK_INTERVAL.toMillis();
+        var unused = timers.scheduleWithFixedDelay(budget::check, millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /** Logs which brokers Kafka's clients cannot reach. {@code millrace cluster status} shows them as well. */

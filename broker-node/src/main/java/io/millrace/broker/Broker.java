@@ -41,6 +41,7 @@ import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.TopicSizes;
+import io.millrace.broker.net.ConnectionBudget;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.BuildVersion;
@@ -109,6 +110,7 @@ public final class Broker implements AutoCloseable {
     private final TopicConfigs topicConfigs;
     private final StartedParts parts = new StartedParts();
     private final Changes changes = new Changes();
+    private final ConnectionBudget connectionBudget = ConnectionBudget.ofProcess();
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final List<OpenPort> frontEndPorts = new ArrayList<>();
@@ -285,7 +287,16 @@ public final class Broker implements AutoCloseable {
         SilentBrokers silent = joined == null ? new SilentBrokers(blocking) : joined.silentBrokers();
         List<BrokerEntry.Listener> more = startFrontEnds(
                 core,
-                new Surroundings(health(own), silent, metrics, tls, blocking, readers, timers, environment.nanos()));
+                new Surroundings(
+                        health(own),
+                        silent,
+                        metrics,
+                        tls,
+                        this::connectionLimit,
+                        blocking,
+                        readers,
+                        timers,
+                        environment.nanos()));
         sample(core, metrics, history, parts.timers("samples"));
         // Only now: a script that waits for /readyz finds every port open, and the administrator's token written.
         readiness.by(new BrokerReadiness(config.cluster().brokerId(), own, core.partitions(), active)::look);
@@ -304,6 +315,7 @@ public final class Broker implements AutoCloseable {
         authorities = tls.authorities();
         hasFirstLogin = tls.isRequired() && view.image().access().users().isEmpty();
         isServing = true;
+        BackgroundWork.checkOpenFiles(connectionBudget, timers);
         new OpenWarning(config, tls.level(), tls.isOn(), clientPorts()).start(timers);
         LOG.info(
                 "Broker {} of cluster {} serves on {}:{} (http {}), shards {}, data in {}",
@@ -467,7 +479,11 @@ public final class Broker implements AutoCloseable {
 
     private ConnectionLimit connectionLimit(String port) {
         return new ConnectionLimit(
-                port, config.limits().connections(), config.limits().connectionsPerAddress(), environment.nanos());
+                port,
+                config.limits().connections(),
+                config.limits().connectionsPerAddress(),
+                connectionBudget,
+                environment.nanos());
     }
 
     private GrpcSettings grpcSettings(

@@ -11,7 +11,6 @@ import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.image.BrokerEntry;
-import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
@@ -208,8 +207,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                         around.tls(),
                         core.clientLogins(),
                         config.kafka().threads(),
-                        new ConnectionLimit(
-                                "Kafka", limits.connections(), limits.connectionsPerAddress(), around.nanos()),
+                        around.connectionLimits().apply("Kafka"),
                         Math.max(LEAST_FRAME_BYTES, limits.maxBatchBytes() + FRAME_OVERHEAD_BYTES),
                         config.kafka().idleTime(),
                         limits.stallTime()),

@@ -43,14 +43,18 @@ public final class Admission {
 
     /**
      * @param bytesInFlight for complete requests and for responses, half each. Incomplete requests get as much as
-     *     complete ones
+     *     complete ones, and parsed forms half as much
      * @param queueBytes for the records that queues load and for their deliveries, half each
      * @param stallTime for which a client may keep memory that others wait for
      */
     public Admission(long bytesInFlight, long queueBytes, Duration stallTime) {
         for (Lane lane : Lane.values()) {
-            long shared = lane == Lane.QUEUE_READ || lane == Lane.SOCKET ? queueBytes : bytesInFlight;
-            accounts.put(lane, new Account(Math.max(1, shared / 2), stallTime));
+            long limit = switch (lane) {
+                case RECEIVE, APPEND, READ -> bytesInFlight / 2;
+                case PARSED -> bytesInFlight / 4;
+                case QUEUE_READ, SOCKET -> queueBytes / 2;
+            };
+            accounts.put(lane, new Account(Math.max(1, limit), stallTime));
         }
     }
 

@@ -8,8 +8,11 @@ public enum Lane {
     /** Requests that have not arrived completely. They are in the network's buffers, outside the heap. */
     RECEIVE,
 
-    /** Complete requests and their parsed forms, until they are answered. */
+    /** Complete requests, until they are answered. */
     APPEND,
+
+    /** The parsed forms of requests with many elements. A request may wait for this while it holds {@link #APPEND}. */
+    PARSED,
 
     /** Responses, from the read until the socket has taken them. */
     READ,

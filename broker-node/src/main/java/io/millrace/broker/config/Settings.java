@@ -173,7 +173,7 @@ public final class Settings {
             1_000_000,
             "10000",
             "Maximum number of connections at each port for clients: gRPC, HTTP, Kafka and AMQP. Further ones are"
-                    + " closed at once.");
+                    + " closed at once. The limit of open files can allow fewer; the start log names that number.");
     public static final Setting<Integer> CONNECTIONS_PER_ADDRESS = Setting.number(
             "limits.connections-per-address",
             0,

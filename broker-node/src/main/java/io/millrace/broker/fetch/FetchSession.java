@@ -13,6 +13,7 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.state.Position;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -183,47 +184,57 @@ public final class FetchSession {
         return bytes > 0 && bytes >= query.minBytes();
     }
 
+    /** As {@link #read(int)}, with memory for a first batch of any size. */
+    public List<FetchAnswer> read() {
+        return read(Integer.MAX_VALUE).answers();
+    }
+
     /**
      * Reads the available records now; blocks for the disk. Reads the parts in order until the limit of bytes is
-     * reached. Returns nothing if the session was abandoned.
+     * reached; the later ones get their status only. Returns nothing if the session was abandoned.
+     *
+     * @param allowedBytes the memory for the records. The first batch may exceed the query's limits, but not this one
      */
-    public List<FetchAnswer> read() {
+    public FetchResult read(int allowedBytes) {
         if (isAbandoned) {
-            return List.of();
+            return new FetchResult(List.of(), 0);
         }
         long begun = fetches.nanos.getAsLong();
         List<FetchAnswer> answers = new ArrayList<>(query.parts().size());
-        int left = query.maxBytes();
+        int limit = Math.min(query.maxBytes(), allowedBytes);
+        int bytes = 0;
         for (int i = 0; i < query.parts().size(); i++) {
             FetchQuery.Part part = query.parts().get(i);
-            if (left <= 0) {
-                break;
+            PartitionStatus status = null;
+            try {
+                Place place = place(part);
+                status = checkedStatus(part, place);
+                ReadBatches read = bytes < limit
+                        ? place.shard().readWithin(place.id(), part.offset(), Math.min(limit - bytes, part.maxBytes()))
+                        : new ReadBatches(ByteBuffer.allocate(0), part.offset(), status);
+                if (bytes == 0 && read.withheldBytes() > allowedBytes) {
+                    return new FetchResult(List.of(), read.withheldBytes());
+                }
+                if (bytes == 0 && read.withheldBytes() > 0) {
+                    read = place.shard().read(place.id(), part.offset(), read.withheldBytes());
+                }
+                bytes += read.batches().remaining();
+                answers.add(new FetchAnswer.Records(i, read.status(), trimmed(read.batches()), read.nextOffset()));
+            } catch (FaultException e) {
+                answers.add(new FetchAnswer.Failed(i, named(e.fault(), part), status));
             }
-            FetchAnswer answer = read(i, part, Math.min(left, part.maxBytes()), left == query.maxBytes());
-            if (answer instanceof FetchAnswer.Records records) {
-                left -= records.batches().remaining();
-            }
-            answers.add(answer);
         }
-        if (left < query.maxBytes()) {
-            fetches.listener.read(query.maxBytes() - left, fetches.nanos.getAsLong() - begun);
+        if (bytes > 0) {
+            fetches.listener.read(bytes, fetches.nanos.getAsLong() - begun);
         }
-        return answers;
+        return new FetchResult(answers, 0);
     }
 
-    private FetchAnswer read(int index, FetchQuery.Part part, int maxBytes, boolean isFirst) {
-        PartitionStatus status = null;
-        try {
-            Place place = place(part);
-            status = checkedStatus(part, place);
-            // Only the first batch of the answer may exceed the limit.
-            ReadBatches read = isFirst
-                    ? place.shard().read(place.id(), part.offset(), maxBytes)
-                    : place.shard().readWithin(place.id(), part.offset(), maxBytes);
-            return new FetchAnswer.Records(index, read.status(), read.batches(), read.nextOffset());
-        } catch (FaultException e) {
-            return new FetchAnswer.Failed(index, named(e.fault(), part), status);
-        }
+    /** Copies batches that fill less than half of their buffer, because only their own size is charged. */
+    private static ByteBuffer trimmed(ByteBuffer batches) {
+        return batches.remaining() >= batches.capacity() / 2
+                ? batches
+                : ByteBuffer.allocate(batches.remaining()).put(batches).flip();
     }
 
     /** Replaces the partition id in a shard's fault by the partition's name. */

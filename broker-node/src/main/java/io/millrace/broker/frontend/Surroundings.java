@@ -1,17 +1,20 @@
 package io.millrace.broker.frontend;
 
 import io.millrace.broker.cluster.SilentBrokers;
+import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.tls.BrokerTls;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
  * The parts of the broker's process that a front-end uses.
  *
  * @param tls of all ports for clients
+ * @param connectionLimits creates the limit of a port, by its name for the log
  * @param calls runs calls that block
  * @param reads runs reads of records
  * @param timers only passes tasks to the other executors
@@ -21,6 +24,7 @@ public record Surroundings(
         SilentBrokers silentBrokers,
         Metrics metrics,
         BrokerTls tls,
+        Function<String, ConnectionLimit> connectionLimits,
         Executor calls,
         Executor reads,
         ScheduledExecutorService timers,

@@ -1,86 +1,121 @@
 package io.millrace.broker.net;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How many connections a port keeps open, in all and from one address. Thread safe. */
+/** Limits the connections of one port: in total, from one address, and by the process's budget. Thread safe. */
 public final class ConnectionLimit {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
     private static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final String port;
-    private final int most;
-    private final int mostPerAddress;
+    private final int maximum;
+    private final int maxPerAddress;
     private final LongSupplier nanos;
-    private final Object lock = new Object();
 
-    @GuardedBy("lock")
-    private final Map<InetAddress, Integer> open = new HashMap<>();
+    /** Its lock guards the other fields. */
+    private final ConnectionBudget budget;
 
-    @GuardedBy("lock")
-    private int all;
+    /** The oldest first. */
+    private final Set<Channel> connections = new LinkedHashSet<>();
 
-    @GuardedBy("lock")
+    private final Map<InetAddress, Integer> byAddress = new HashMap<>();
     private long refused;
-
-    @GuardedBy("lock")
     private long warnedNanos;
 
     /**
-     * @param port for the log: such as "gRPC"
-     * @param mostPerAddress 0: without a limit of its own
+     * @param port for the log, such as "gRPC"
+     * @param maxPerAddress 0: no separate limit
      */
-    public ConnectionLimit(String port, int most, int mostPerAddress, LongSupplier nanos) {
+    public ConnectionLimit(String port, int maximum, int maxPerAddress, ConnectionBudget budget, LongSupplier nanos) {
         this.port = port;
-        this.most = most;
-        this.mostPerAddress = mostPerAddress;
+        this.maximum = maximum;
+        this.maxPerAddress = maxPerAddress;
+        this.budget = budget;
         this.nanos = nanos;
         this.warnedNanos = nanos.getAsLong() - WARN_NANOS;
+        budget.add(this);
+    }
+
+    /** Creates the limit of a port that shares no budget. */
+    public ConnectionLimit(String port, int maximum, int maxPerAddress, LongSupplier nanos) {
+        this(port, maximum, maxPerAddress, ConnectionBudget.unlimited(), nanos);
     }
 
     /** Counts an accepted connection until it ends. Closes it and returns false if it is one too many. */
     public boolean admit(SocketChannel connection) {
         InetSocketAddress client = connection.remoteAddress(); // null: it is closed already
-        if (client == null || !open(client.getAddress())) {
+        if (client == null || !add(connection, client.getAddress())) {
             var unused = connection.close();
             return false;
         }
-        connection.closeFuture().addListener(closed -> close(client.getAddress()));
         return true;
     }
 
-    /** Counts a connection, which the caller {@link #close}s; false: it is one too many. */
-    boolean open(InetAddress address) {
-        synchronized (lock) {
-            int ofAddress = open.getOrDefault(address, 0);
-            if (all >= most || (mostPerAddress > 0 && ofAddress >= mostPerAddress)) {
+    /** Counts a connection until it is closed; false: it is one too many. */
+    boolean add(Channel connection, InetAddress address) {
+        synchronized (budget) {
+            String exceeded = exceeded(address);
+            if (exceeded != null) {
                 refused++;
-                warn(address, all >= most ? "limits.connections" : "limits.connections-per-address");
+                warn(address, exceeded);
                 return false;
             }
-            open.put(address, ofAddress + 1);
-            all++;
-            return true;
+            byAddress.merge(address, 1, Integer::sum);
+            connections.add(connection);
+        }
+        connection.closeFuture().addListener(closed -> remove(connection, address));
+        return true;
+    }
+
+    private @Nullable String exceeded(InetAddress address) {
+        if (connections.size() >= maximum) {
+            return "limits.connections";
+        }
+        if (maxPerAddress > 0 && byAddress.getOrDefault(address, 0) >= maxPerAddress) {
+            return "limits.connections-per-address";
+        }
+        return budget.hasRoom(this) ? null : "the limit of open files (ulimit -n)";
+    }
+
+    private void remove(Channel connection, InetAddress address) {
+        synchronized (budget) {
+            connections.remove(connection);
+            byAddress.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);
         }
     }
 
-    void close(InetAddress address) {
-        synchronized (lock) {
-            all--;
-            open.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);
+    void closeNewest(long count) {
+        List<Channel> all;
+        synchronized (budget) {
+            all = List.copyOf(connections);
         }
+        all.stream()
+                .skip(Math.max(0, all.size() - count))
+                .filter(Channel::isRegistered)
+                .forEach(ConnectionLimit::closeAtOnce);
     }
 
-    @GuardedBy("lock")
-    private void warn(InetAddress address, String setting) {
+    /** Bypasses the handlers: that of gRPC would wait for open calls, which the client need never end. */
+    static void closeAtOnce(Channel connection) {
+        ChannelHandlerContext first = connection.pipeline().firstContext();
+        var unused = first == null ? connection.close() : first.close();
+    }
+
+    private void warn(InetAddress address, String limit) {
         long now = nanos.getAsLong();
         if (now - warnedNanos >= WARN_NANOS) {
             warnedNanos = now;
@@ -88,20 +123,20 @@ public final class ConnectionLimit {
                     "The {} port closed a new connection from {}: {} is reached ({} are open, {} were closed so far)",
                     port,
                     address.getHostAddress(),
-                    setting,
-                    all,
+                    limit,
+                    connections.size(),
                     refused);
         }
     }
 
     public int open() {
-        synchronized (lock) {
-            return all;
+        synchronized (budget) {
+            return connections.size();
         }
     }
 
     public long refused() {
-        synchronized (lock) {
+        synchronized (budget) {
             return refused;
         }
     }

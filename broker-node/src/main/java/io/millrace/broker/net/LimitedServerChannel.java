@@ -6,16 +6,22 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Accepts connections while a {@link ConnectionLimit} allows it, and closes the others before anything is read from them. */
 public final class LimitedServerChannel extends NioServerSocketChannel {
     private final ConnectionLimit limit;
-    private final PendingLogins pending;
+    private final Consumer<Channel> onRegistered;
 
     /** @param pending receives each accepted connection */
     public LimitedServerChannel(ConnectionLimit limit, PendingLogins pending) {
-        this.pending = pending;
+        this(limit, pending::add);
+    }
+
+    /** @param onRegistered receives each accepted connection on its event loop */
+    public LimitedServerChannel(ConnectionLimit limit, Consumer<Channel> onRegistered) {
         this.limit = limit;
+        this.onRegistered = onRegistered;
     }
 
     @Override
@@ -26,12 +32,11 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
             InetAddress address = connection.remoteAddress() == null
                     ? InetAddress.getLoopbackAddress() // it is closed already
                     : connection.remoteAddress().getAddress();
-            if (limit.open(address)) {
-                connection.closeFuture().addListener(closed -> limit.close(address));
+            if (limit.add(connection, address)) {
                 connection.pipeline().addLast(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel registered) {
-                        pending.add(registered);
+                        onRegistered.accept(registered);
                     }
                 });
             } else {

@@ -2,7 +2,6 @@ package io.millrace.broker.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.concurrent.Future;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -77,9 +76,7 @@ public final class PendingLogins {
             synchronized (this) {
                 closed++;
             }
-            // Bypasses the handlers: that of gRPC would wait for open calls, which the client need never end.
-            ChannelHandlerContext first = overdue.connection().pipeline().firstContext();
-            var unused = first == null ? overdue.connection().close() : first.close();
+            ConnectionLimit.closeAtOnce(overdue.connection());
         }
     }
 

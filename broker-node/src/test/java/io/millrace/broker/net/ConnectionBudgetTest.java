@@ -1,0 +1,60 @@
+package io.millrace.broker.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.channel.Channel;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class ConnectionBudgetTest {
+    private final List<Channel> accepted = new ArrayList<>();
+    private long ownFiles = 128;
+    private final ConnectionBudget budget = new ConnectionBudget(1_024, this::openFiles);
+    private final ConnectionLimit kafka = new ConnectionLimit("Kafka", 10_000, 0, budget, () -> 0);
+    private final ConnectionLimit http = new ConnectionLimit("HTTP", 10_000, 0, budget, () -> 0);
+
+    private long openFiles() {
+        return ownFiles + accepted.stream().filter(Channel::isOpen).count();
+    }
+
+    private void connect(ConnectionLimit port, int count) {
+        for (int i = 0; i < count; i++) {
+            Channel connection = new EmbeddedChannel();
+            if (port.add(connection, InetAddress.getLoopbackAddress())) {
+                accepted.add(connection);
+            }
+        }
+    }
+
+    @Test
+    void aLeakAtOnePortLeavesFilesForStorageAndOtherPorts() {
+        connect(kafka, 1_200);
+        connect(http, 100);
+        assertThat(kafka.open()).isEqualTo(806);
+        assertThat(kafka.refused()).isEqualTo(394);
+        assertThat(http.open()).isEqualTo(26);
+        assertThat(openFiles()).isEqualTo(1_024 - 64);
+    }
+
+    @Test
+    void aClosedConnectionMakesRoom() {
+        connect(kafka, 1_200);
+        var unused = accepted.get(0).close();
+        connect(kafka, 2);
+        assertThat(kafka.open()).isEqualTo(806);
+    }
+
+    @Test
+    void theNewestConnectionsGiveWayToStorage() {
+        connect(kafka, 1_200);
+        ownFiles += 80;
+        budget.check();
+        assertThat(openFiles()).isEqualTo(1_024 - 32);
+        assertThat(accepted.get(0).isOpen()).isTrue();
+        assertThat(accepted.get(accepted.size() - 1).isOpen()).isFalse();
+        assertThat(budget.limit()).isEqualTo(1_024 - 64 - 208);
+    }
+}
