@@ -141,6 +141,7 @@ record BackgroundWork(BrokerConfig config, Environment environment, StartedParts
                 core.topics().reconcile(CoreParts.METADATA_TIMEOUT.toNanos());
             }
             core.groups().admin().reconcile(CoreParts.METADATA_TIMEOUT.toNanos());
+            core.groups().expiry().run();
             if (own.leads(ShardEntry.METADATA_SHARD)) {
                 core.queues().admin().reconcile(CoreParts.METADATA_TIMEOUT.toNanos());
             }

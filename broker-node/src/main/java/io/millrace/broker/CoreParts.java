@@ -178,6 +178,7 @@ final class CoreParts {
                 toShards,
                 pools.groups(),
                 pools.groupCalls(),
+                limits.bytesInFlight(),
                 environment.time(),
                 nanos,
                 environment.random());

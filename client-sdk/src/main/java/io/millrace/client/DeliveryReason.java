@@ -35,6 +35,8 @@ public record DeliveryReason(
         /** There is no problem: the owner reads and commits. */
         DELIVERING,
         /** A reason that this version of the client does not know; the message describes it. */
-        OTHER
+        OTHER,
+        /** The owner is a Kafka client, and the group has no commit yet. This precedes {@link #CAUGHT_UP}. */
+        NO_COMMIT
     }
 }

@@ -34,13 +34,13 @@ public record GroupDescription(GroupSummary group, List<Member> members, List<Pa
     }
 
     /**
-     * A partition on which the group has a position. Lag is never negative.
+     * A partition on which the group has a position, or that is assigned to a member. Lag is never negative.
      *
      * @param problem why the leader did not return the state, in which case all figures are -1; empty: it did
      * @param owner the id of the member that owns the partition; empty: none
      * @param lagBytes estimated from the mean size of the partition's records
      * @param lagMillis how long records have been waiting
-     * @param changedAt when the position was last committed or reset; null: never
+     * @param changedAt when the position was last committed or reset; null: never, and the position is the log start
      */
     public record Partition(
             TopicPartition topicPartition,

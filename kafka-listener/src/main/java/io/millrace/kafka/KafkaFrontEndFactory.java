@@ -108,7 +108,6 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                         kafka.groups().initialDelay().toNanos()),
                 rebalances);
         groups.start();
-        core.groups().heard().from(groups::heard);
         Server inside = new Server(LISTENER, kafka.port().number(), kafka.advertisedHost(), kafka.advertisedPort());
         Server outside = new Server(
                 OUTSIDE_LISTENER,

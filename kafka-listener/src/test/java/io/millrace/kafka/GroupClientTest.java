@@ -252,9 +252,9 @@ class GroupClientTest {
             read(consumer, 9);
             consumer.commitSync();
             ConsumerGroupMetadata member = consumer.groupMetadata();
-            assertThat(commit(member, "negative", -1, 2, -2)).isEqualTo(Errors.NONE);
+            assertThat(commit(member, "negative", -1, 2, -1001)).isEqualTo(Errors.NONE);
             assertThat(committed("forgetful")).isEqualTo(Map.of(1, 2L));
-            assertThat(commit(member, "negative", 3, 3, -2)).isEqualTo(Errors.NONE);
+            assertThat(commit(member, "negative", 3, 3, -1)).isEqualTo(Errors.NONE);
 
             operator.groups().reset("forgetful", GroupScope.of("negative", List.of(0)), StartAt.offset(1));
             assertThat(commit(member, "negative", -1)).isEqualTo(Errors.ILLEGAL_GENERATION);

@@ -1,5 +1,6 @@
 package io.millrace.broker.group;
 
+import com.google.common.collect.Lists;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -43,10 +44,15 @@ public record ClassicGroups(
         ShardCommands commands,
         GroupPositions positions,
         GroupCoordinator coordinator,
+        ClassicLink link,
+        GroupMemory memory,
         RandomGenerator random,
         LongSupplier nanos) {
     /** Maximum number of positions in one log entry, so that its header stays small. */
     private static final int POSITIONS_AT_ONCE = 250;
+
+    /** Maximum number of characters of metadata in one log entry, for the same reason. */
+    private static final int METADATA_AT_ONCE = 16 << 10;
 
     /**
      * A group in its home shard, in a term in which this broker leads it.
@@ -198,13 +204,11 @@ public record ClassicGroups(
      * meanwhile, the positions are deleted again.
      *
      * @throws io.millrace.error.FaultException FENCED: a position has an owner epoch above the generation;
-     *     METADATA_TOO_LARGE, UNKNOWN_PARTITION, or those of a write
+     *     METADATA_TOO_LARGE, UNKNOWN_PARTITION, NOT_LEADER, or those of a write
      */
     public void store(
             Opened group, int shard, long generation, List<ShardCommand.StoredPosition> stored, long deadlineNanos) {
-        for (int from = 0; from < stored.size(); from += POSITIONS_AT_ONCE) {
-            List<ShardCommand.StoredPosition> some =
-                    stored.subList(from, Math.min(stored.size(), from + POSITIONS_AT_ONCE));
+        for (List<ShardCommand.StoredPosition> some : entries(stored)) {
             try {
                 execute(group, shard, new ShardCommand.StorePositions(group.id(), generation, some), deadlineNanos);
             } finally {
@@ -217,6 +221,30 @@ public record ClassicGroups(
                 }
             }
         }
+        if (!group.isLed()) {
+            // The next coordinator may have found no positions, and may have deleted the group as unused.
+            throw Fault.unknown(
+                            ErrorCode.NOT_LEADER,
+                            GroupName.resource(group.name()),
+                            "This broker does not coordinate the group any more. Commit again.")
+                    .asException();
+        }
+    }
+
+    /** Splits positions into parts that fit into one log entry each. */
+    private static List<List<ShardCommand.StoredPosition>> entries(List<ShardCommand.StoredPosition> all) {
+        List<List<ShardCommand.StoredPosition>> entries = new ArrayList<>();
+        int from = 0;
+        int metadata = 0;
+        for (int to = 1; to <= all.size(); to++) {
+            metadata += all.get(to - 1).metadata().length();
+            if (to == all.size() || to - from == POSITIONS_AT_ONCE || metadata >= METADATA_AT_ONCE) {
+                entries.add(all.subList(from, to));
+                from = to;
+                metadata = 0;
+            }
+        }
+        return entries;
     }
 
     private void execute(Opened group, int shard, ShardCommand command, long deadlineNanos) {
@@ -235,8 +263,9 @@ public record ClassicGroups(
                         .add(one);
             }
         }
-        byShard.forEach((shard, some) ->
-                execute(group, shard, new ShardCommand.DropPositions(group.id(), some), deadlineNanos));
+        byShard.forEach((shard, all) -> Lists.partition(all, POSITIONS_AT_ONCE)
+                .forEach(some ->
+                        execute(group, shard, new ShardCommand.DropPositions(group.id(), some), deadlineNanos)));
     }
 
     /** As the other method, by name; returns none if the group does not exist. Faults: also those of its home shard. */

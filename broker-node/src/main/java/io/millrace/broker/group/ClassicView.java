@@ -1,6 +1,6 @@
 package io.millrace.broker.group;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.common.base.CharMatcher;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.GroupView.MemberView;
 import io.millrace.broker.group.state.GroupView.SeatView;
@@ -10,62 +10,76 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.AssignedTopic;
 import io.millrace.internal.v1.GroupMember;
-import io.millrace.internal.v1.GroupMembers;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.row.MembersRow;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Shows the stored members of a classic group in the form of native ones. Pure. */
+/** Shows the members of a classic group in the form of native ones. Pure. */
 final class ClassicView {
     private ClassicView() {}
 
-    /** @param heard the nanoseconds since each member was heard, by its id */
-    static GroupView of(Namespace namespace, MembersRow.Stored stored, Map<String, Long> heard, ClusterImage image) {
-        GroupMembers members;
-        try {
-            members = GroupMembers.parseFrom(stored.members());
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the stored members of a group cannot be read", e);
-        }
+    static GroupView of(Namespace namespace, ClassicLink.Members members, ClusterImage image) {
         List<MemberView> views = new ArrayList<>();
-        List<SeatView> seats = new ArrayList<>();
-        for (GroupMember one : members.getMembersList()) {
+        Map<PartitionId, SeatView> seats = new LinkedHashMap<>();
+        for (GroupMember one : members.group().getMembersList()) {
             UUID id = id(one.getId());
             int before = seats.size();
             for (AssignedTopic assigned : one.getTopicsList()) {
                 Topic topic = image.topic(namespace.qualify(assigned.getName()));
-                if (topic != null) {
-                    assigned.getPartitionsList()
-                            .forEach(number -> seats.add(seat(topic, number, stored.generation(), id)));
+                for (int number : assigned.getPartitionsList()) {
+                    // A client wrote the assignment, so it may name any partition.
+                    if (topic != null
+                            && number >= 0
+                            && number < topic.partitions().size()) {
+                        SeatView seat = seat(topic, number, members, id);
+                        seats.putIfAbsent(seat.partition(), seat);
+                    }
                 }
             }
-            long ago = heard.getOrDefault(one.getId(), MemberView.NEVER);
-            views.add(new MemberView(id, facts(one), ago != MemberView.NEVER, ago, seats.size() - before, Map.of()));
+            MemberFacts facts = facts(one);
+            long ago = members.heard().getOrDefault(one.getId(), MemberView.NEVER);
+            // Clients send about three heartbeats in one session timeout.
+            boolean isConnected = ago != MemberView.NEVER && ago <= facts.sessionTimeoutNanos() / 2;
+            views.add(new MemberView(id, facts, isConnected, ago, seats.size() - before, Map.of()));
         }
-        return new GroupView(views, seats, false);
+        return new GroupView(views, List.copyOf(seats.values()), false, members.isRebalancing());
     }
 
-    private static SeatView seat(Topic topic, int number, int generation, UUID owner) {
+    private static SeatView seat(Topic topic, int number, ClassicLink.Members members, UUID owner) {
         return new SeatView(
-                new PartitionId(topic.id(), number), topic.name(), generation, owner, false, true, false, 0);
+                new PartitionId(topic.id(), number),
+                topic.name(),
+                members.generation(),
+                owner,
+                false,
+                true,
+                false,
+                members.stableNanos());
     }
 
     private static MemberFacts facts(GroupMember member) {
         return new MemberFacts(
-                member.getInstance(),
+                printable(member.getInstance()),
                 member.getClientId(),
                 member.getHost(),
                 "",
-                member.getTopicsList().stream().map(AssignedTopic::getName).collect(Collectors.toSet()),
+                member.getTopicsList().stream()
+                        .map(topic -> printable(topic.getName()))
+                        .collect(Collectors.toSet()),
                 TimeUnit.MILLISECONDS.toNanos(member.getSessionMillis()),
                 0,
                 false);
+    }
+
+    /** Replaces control characters, which terminals would execute. */
+    private static String printable(String text) {
+        return CharMatcher.javaIsoControl().replaceFrom(text, '?');
     }
 
     /** Member ids are texts that end with a UUID. */

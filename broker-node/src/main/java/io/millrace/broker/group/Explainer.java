@@ -17,8 +17,12 @@ import org.jspecify.annotations.Nullable;
 public final class Explainer {
     private static final long IDLE_MILLIS = 5_000;
 
+    /** Kafka's consumers commit every 5 s by default, and Kafka Streams every 30 s. */
+    private static final long CLASSIC_IDLE_MILLIS = 60_000;
+
     private final Map<UUID, MemberView> members = new HashMap<>();
     private final boolean claims;
+    private final boolean isRebalancing;
     private final long wallMillis;
 
     /**
@@ -27,6 +31,7 @@ public final class Explainer {
      */
     Explainer(@Nullable GroupView group, long wallMillis) {
         this.claims = group != null && group.claims();
+        this.isRebalancing = group != null && group.isRebalancing();
         this.wallMillis = wallMillis;
         if (group != null) {
             group.members().forEach(member -> members.put(member.id(), member));
@@ -39,6 +44,16 @@ public final class Explainer {
         if (fault != null) {
             return plain(Reason.UNAVAILABLE, fault.message());
         }
+        SeatView seat = partition.seat();
+        MemberView owner = seat == null || seat.owner() == null ? null : members.get(seat.owner());
+        if (seat != null && owner != null && partition.hasNoCommit()) {
+            return of(
+                    Reason.NO_COMMIT,
+                    owner,
+                    TimeUnit.NANOSECONDS.toMillis(seat.sinceNanosAgo()),
+                    0,
+                    "has made no commit yet, so the lag includes all records of the partition.");
+        }
         if (standing.lag().records() == 0) {
             return plain(Reason.CAUGHT_UP, "The group has read all there is.");
         }
@@ -48,12 +63,12 @@ public final class Explainer {
         if (members.isEmpty()) {
             return plain(Reason.NO_MEMBERS, "The group has no members.");
         }
-        SeatView seat = partition.seat();
+        if (isRebalancing) {
+            return plain(Reason.BEING_ASSIGNED, "The group is rebalancing.");
+        }
         if (seat == null || !seat.isWanted()) {
             return plain(Reason.NOT_SUBSCRIBED, "No member reads the topic.");
         }
-        UUID ownerId = seat.owner();
-        MemberView owner = ownerId == null ? null : members.get(ownerId);
         if (owner == null) {
             return plain(Reason.BEING_ASSIGNED, "It has no owner yet: it is being assigned.");
         }
@@ -93,8 +108,15 @@ public final class Explainer {
             return of(Reason.IN_HAND, owner, hand.oldestMillis(), inHand, "works on " + inHand + " records.");
         }
         long quiet = Math.min(seatMillis, quietMillis(standing));
-        return quiet >= IDLE_MILLIS
-                ? of(Reason.OWNER_IDLE, owner, quiet, 0, "reports nothing in hand, and does not commit.")
+        return quiet >= (claims ? IDLE_MILLIS : CLASSIC_IDLE_MILLIS)
+                ? of(
+                        Reason.OWNER_IDLE,
+                        owner,
+                        quiet,
+                        0,
+                        claims
+                                ? "reports nothing in hand, and does not commit."
+                                : "has not committed for a minute or more.")
                 : of(Reason.DELIVERING, owner, Math.max(0, quiet), 0, "reads and commits.");
     }
 

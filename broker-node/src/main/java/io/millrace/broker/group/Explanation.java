@@ -14,6 +14,7 @@ public record Explanation(Reason reason, @Nullable UUID member, long sinceMillis
     /** The reasons, in the order in which they are checked. */
     public enum Reason {
         UNAVAILABLE,
+        NO_COMMIT,
         CAUGHT_UP,
         PAUSED,
         NO_MEMBERS,

@@ -5,7 +5,6 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.group.HomeGroups.HomeGroup;
 import io.millrace.broker.group.state.GroupEvent;
-import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.Held;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
@@ -14,12 +13,12 @@ import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
-import io.millrace.replication.state.Ownership;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.Subscription;
@@ -45,6 +44,7 @@ public record GroupAdmin(
         ShardCommands commands,
         GroupPositions positions,
         GroupCoordinator coordinator,
+        ClassicLink classic,
         LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupAdmin.class);
 
@@ -56,6 +56,13 @@ public record GroupAdmin(
         public Selection {
             numbers = List.copyOf(numbers);
         }
+
+        @Override
+        public String toString() {
+            return topic.isEmpty()
+                    ? "all topics"
+                    : topic + (numbers.isEmpty() ? "" : " (" + numbers.size() + " partitions)");
+        }
     }
 
     /** The result of resetting a position, or in a dry run the expected one. */
@@ -63,7 +70,7 @@ public record GroupAdmin(
 
     /**
      * Resets positions, also while members are active. Their owners are fenced, and are then assigned the same
-     * partitions again.
+     * partitions again. All members of a classic group are fenced, and it rebalances.
      */
     public List<Reset> reset(
             Caller caller,
@@ -73,7 +80,23 @@ public record GroupAdmin(
             long value,
             boolean dryRun,
             long deadlineNanos) {
-        caller.require(Operation.READ, Resource.group(name));
+        if (dryRun) {
+            caller.check(Operation.READ, Resource.group(name));
+            return resetSelected(caller, name, selection, start, value, true, deadlineNanos);
+        }
+        return caller.change(Operation.READ, Resource.group(name))
+                .with("reset " + selection + " to " + start + " " + value)
+                .get(() -> resetSelected(caller, name, selection, start, value, false, deadlineNanos));
+    }
+
+    private List<Reset> resetSelected(
+            Caller caller,
+            String name,
+            Selection selection,
+            Subscription.Start start,
+            long value,
+            boolean dryRun,
+            long deadlineNanos) {
         HomeGroup known = groups.get(caller.qualify(name));
         PositionOrder.Kind kind = dryRun ? PositionOrder.Kind.PLAN_RESET : PositionOrder.Kind.RESET;
         Map<Integer, List<PositionOrder>> orders = new TreeMap<>();
@@ -87,22 +110,36 @@ public record GroupAdmin(
                         .add(new PositionOrder(partition, start, value, kind));
             }
         }
+        List<Reset> results = new ArrayList<>(
+                dryRun
+                        ? carryOut(known, orders, deadlineNanos)
+                        : classic.suspended(known.name(), deadlineNanos, () -> reset(known, orders, deadlineNanos)));
+        results.sort(Comparator.comparing(Reset::topic)
+                .thenComparing(one -> one.standing().partition().number()));
+        return results;
+    }
+
+    private List<Reset> reset(HomeGroup known, Map<Integer, List<PositionOrder>> orders, long deadlineNanos) {
+        List<Reset> results = carryOut(known, orders, deadlineNanos);
+        List<Held> taken = results.stream()
+                .map(Reset::standing)
+                .filter(one -> one.fault() == null)
+                .map(one -> new Held(one.partition(), one.ownerEpoch()))
+                .toList();
+        coordinator.tell(known.id(), new GroupEvent.Reset(taken));
+        taken.stream().mapToLong(Held::epoch).max().ifPresent(epoch -> classic.fence(known.name(), epoch));
+        return results;
+    }
+
+    private List<Reset> carryOut(HomeGroup known, Map<Integer, List<PositionOrder>> orders, long deadlineNanos) {
+        ClusterImage image = partitions.image();
         List<Reset> results = new ArrayList<>();
-        List<Held> taken = new ArrayList<>();
         orders.forEach((shard, some) -> {
             for (PositionStanding one : positions.carryOut(shard, known.id(), some, deadlineNanos)) {
                 Topic topic = image.topic(one.partition().topic());
                 results.add(new Reset(topic == null ? one.partition().topic().toString() : topic.name(), one));
-                if (one.fault() == null) {
-                    taken.add(new Held(one.partition(), one.ownerEpoch()));
-                }
             }
         });
-        if (!dryRun) {
-            coordinator.tell(known.id(), new GroupEvent.Reset(taken));
-        }
-        results.sort(Comparator.comparing(Reset::topic)
-                .thenComparing(one -> one.standing().partition().number()));
         return results;
     }
 
@@ -127,19 +164,34 @@ public record GroupAdmin(
                 .toList();
     }
 
-    /** Pauses or resumes partitions, and returns how many partitions of the group are paused now. */
+    /**
+     * Pauses or resumes partitions, and returns how many partitions of the group are paused now.
+     *
+     * @throws FaultException also INVALID_REQUEST: a classic group cannot be paused
+     */
     public int pause(Caller caller, String name, Selection selection, boolean paused, long deadlineNanos) {
-        caller.require(Operation.ALTER, Resource.group(name));
+        return caller.change(Operation.ALTER, Resource.group(name))
+                .with((paused ? "pause " : "resume ") + selection)
+                .get(() -> setPaused(caller, name, selection, paused, deadlineNanos));
+    }
+
+    private int setPaused(Caller caller, String name, Selection selection, boolean paused, long deadlineNanos) {
         HomeGroup known = groups.get(caller.qualify(name));
+        if (paused && known.group().kind() == Group.Kind.CLASSIC) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            known.resource(),
+                            "The group is not paused: Kafka's clients use it, and they read without naming their group."
+                                    + " Stop the consumers, or call pause() in them.")
+                    .asException();
+        }
         List<PartitionId> selected = selected(caller, known, selection, deadlineNanos);
         for (int from = 0; from < selected.size(); from += PARTITIONS_AT_ONCE) {
             List<PartitionId> some = selected.subList(from, Math.min(selected.size(), from + PARTITIONS_AT_ONCE));
             change(known, new ShardCommand.PausePartitions(known.id(), some, paused), deadlineNanos);
             coordinator.tell(known.id(), new GroupEvent.Paused(Set.copyOf(some), paused));
         }
-        return (int) known.home().groups().owners(known.id()).stream()
-                .filter(Ownership::paused)
-                .count();
+        return GroupLook.paused(known).size();
     }
 
     private void change(HomeGroup known, ShardCommand command, long deadlineNanos) {
@@ -158,18 +210,57 @@ public record GroupAdmin(
      * @param force deletes the group even if it has members
      */
     public void delete(Caller caller, String name, boolean force, long deadlineNanos) {
-        caller.require(Operation.DELETE, Resource.group(name));
-        HomeGroup known = groups.get(caller.qualify(name));
-        GroupView view = look.view(known, deadlineNanos);
-        if (!force && view != null && !view.members().isEmpty()) {
+        QualifiedName qualified = caller.qualify(name);
+        caller.change(Operation.DELETE, Resource.group(name))
+                .run(() -> classic.suspended(qualified, deadlineNanos, () -> {
+                    HomeGroup known = groups.get(qualified);
+                    if (!force) {
+                        refuseMembers(known, deadlineNanos);
+                    }
+                    delete(known, deadlineNanos);
+                    return true;
+                }));
+    }
+
+    private void refuseMembers(HomeGroup known, long deadlineNanos) {
+        int members = look.members(known, deadlineNanos).summary().members();
+        if (members > 0) {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
                             known.resource(),
-                            "The group has " + view.members().size() + " members. Stop them, or delete it by force.")
+                            "The group has " + members + " members. Stop them, or delete it by force.")
                     .asException();
         }
+    }
+
+    private void delete(HomeGroup known, long deadlineNanos) {
         change(known, new ShardCommand.RetireGroup(known.id()), deadlineNanos);
         finishDeletion(known, deadlineNanos);
+    }
+
+    /** Deletes a classic group if it has neither members nor positions, and returns whether it did. */
+    boolean deleteIfUnused(HomeGroup seen, long deadlineNanos) {
+        // The first check keeps groups that are in use from being suspended.
+        return isUnused(seen, deadlineNanos)
+                && classic.suspended(seen.name(), deadlineNanos, () -> {
+                    HomeGroup known = groups.get(seen.name());
+                    if (!isUnused(known, deadlineNanos)) {
+                        return false;
+                    }
+                    delete(known, deadlineNanos);
+                    return true;
+                });
+    }
+
+    private boolean isUnused(HomeGroup known, long deadlineNanos) {
+        ClassicLink.Members members = classic.members(known, deadlineNanos);
+        return members != null
+                && members.isIdle()
+                && groups.dataShards().stream()
+                        .allMatch(shard ->
+                                positions.all(shard, known.id(), deadlineNanos).isEmpty())
+                // A native member may have joined, which owns no partition yet.
+                && Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos) == null;
     }
 
     private void finishDeletion(HomeGroup known, long deadlineNanos) {

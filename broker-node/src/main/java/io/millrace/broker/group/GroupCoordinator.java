@@ -8,6 +8,7 @@ import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.Held;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
@@ -24,7 +25,6 @@ import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.Subscription;
-import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -33,7 +33,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -57,6 +56,8 @@ public final class GroupCoordinator {
     private final Partitions partitions;
     private final ShardCommands commands;
     private final GroupPositions positions;
+    private final ClassicLink classic;
+    private final GroupMemory memory;
     private final CoordinatorThread thread;
     private final long sessionNanos;
     private final RandomGenerator random;
@@ -68,25 +69,26 @@ public final class GroupCoordinator {
     private final Map<UUID, LiveGroup> live = new HashMap<>();
 
     /**
-     * @param executor has one thread
      * @param sessionNanos how long owners that are known from another coordinator have to reconnect
      */
     GroupCoordinator(
             Partitions partitions,
             ShardCommands commands,
             GroupPositions positions,
-            ScheduledExecutorService executor,
+            ClassicLink classic,
+            GroupMemory memory,
+            CoordinatorThread thread,
             long sessionNanos,
-            RandomGenerator random,
-            Time time,
-            LongSupplier nanos) {
+            RandomGenerator random) {
         this.partitions = partitions;
         this.commands = commands;
         this.positions = positions;
-        this.thread = new CoordinatorThread(executor, time, nanos);
+        this.classic = classic;
+        this.memory = memory;
+        this.thread = thread;
         this.sessionNanos = sessionNanos;
         this.random = random;
-        this.nanos = nanos;
+        this.nanos = thread.machine();
     }
 
     /**
@@ -138,7 +140,7 @@ public final class GroupCoordinator {
      * deadline.
      *
      * @throws FaultException INVALID_GROUP_NAME, INVALID_TOPIC_NAME, GROUP_NOT_READY, NOT_LEADER with the leader,
-     * SHARD_UNAVAILABLE, or those of a write
+     * SHARD_UNAVAILABLE, OVERLOADED, or those of a write
      */
     public Member join(Caller caller, Joining joining, MemberLine line, long deadlineNanos) {
         caller.require(Operation.READ, Resource.group(joining.group()));
@@ -146,8 +148,10 @@ public final class GroupCoordinator {
         QualifiedName name = caller.qualify(joining.group());
         check(name, joining);
         Shard home = partitions.shard(partitions.home(name));
+        memory.admit(line, joining.facts().heapBytes(), GroupName.resource(name));
         Group group = group(home, name, deadlineNanos);
-        if (ShardCommands.hasClassicMembers(home, group)) {
+        ClassicLink.Members others = classic.members(new HomeGroups.HomeGroup(home, group), deadlineNanos);
+        if (others != null && others.group().getMembersCount() > 0) {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
                             GroupName.resource(name),
@@ -179,8 +183,9 @@ public final class GroupCoordinator {
         }
     }
 
-    private static void check(QualifiedName group, Joining joining) {
-        Fault fault = TopicName.groupFault(group);
+    private void check(QualifiedName group, Joining joining) {
+        Groups.checkNativeName(group, partitions.image());
+        Fault fault = null;
         for (String topic : joining.facts().topics()) {
             fault = fault == null ? TopicName.fault(topic) : fault;
         }
@@ -258,7 +263,8 @@ public final class GroupCoordinator {
             found = null;
         }
         if (found == null && now.leading()) {
-            found = new LiveGroup(group, home, now.term(), sessionNanos, thread, partitions, positions, this::retire);
+            found = new LiveGroup(
+                    group, home, now.term(), sessionNanos, thread, partitions, positions, memory.open(), this::retire);
             live.put(group.id(), found);
         }
         return found;

@@ -16,7 +16,6 @@ import java.util.random.RandomGenerator;
  *
  * @param positions claims and commits
  * @param led serves coordinators at other brokers
- * @param heard set by the front-end that coordinates classic groups
  */
 public record GroupCore(
         Positions positions,
@@ -25,7 +24,7 @@ public record GroupCore(
         GroupLook look,
         GroupAdmin admin,
         ClassicGroups classic,
-        LastHeard heard) {
+        GroupExpiry expiry) {
 
     /** The default session timeout of members; also the timeout of owners that are known from another coordinator. */
     public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
@@ -33,6 +32,7 @@ public record GroupCore(
     /**
      * @param thread executor of the states of all groups. It has one thread, runs by {@code time}, and never blocks
      * @param blocking runs calls to other shards
+     * @param bytesInFlight the value of {@code limits.bytes-in-flight}
      */
     public static GroupCore of(
             Partitions partitions,
@@ -41,23 +41,35 @@ public record GroupCore(
             ShardCommands commands,
             ScheduledExecutorService thread,
             Executor blocking,
+            long bytesInFlight,
             Time time,
             LongSupplier nanos,
             RandomGenerator random) {
         LedPositions led = new LedPositions(partitions, fetches, nanos);
         GroupPositions positions = new GroupPositions(commands, led, blocking, nanos);
+        ClassicLink link = new ClassicLink(nanos);
+        GroupMemory memory = new GroupMemory(bytesInFlight, nanos);
         GroupCoordinator coordinator = new GroupCoordinator(
-                partitions, commands, positions, thread, SESSION_TIMEOUT.toNanos(), random, time, nanos);
+                partitions,
+                commands,
+                positions,
+                link,
+                memory,
+                new CoordinatorThread(thread, time, nanos),
+                SESSION_TIMEOUT.toNanos(),
+                random);
         HomeGroups home = new HomeGroups(partitions);
-        LastHeard heard = new LastHeard();
-        GroupLook look = new GroupLook(partitions, home, positions, coordinator, heard, time, nanos);
+        GroupLook look = new GroupLook(partitions, home, commands, positions, coordinator, link, time, nanos);
+        GroupAdmin admin = new GroupAdmin(partitions, home, look, commands, positions, coordinator, link, nanos);
+        GroupExpiry expiry = new GroupExpiry(home, admin, time, nanos);
+        commands.groupLimit().reclaimBy(expiry::reclaim);
         return new GroupCore(
                 new Positions(partitions, groups, fetches, nanos),
                 led,
                 coordinator,
                 look,
-                new GroupAdmin(partitions, home, look, commands, positions, coordinator, nanos),
-                new ClassicGroups(partitions, home, commands, positions, coordinator, random, nanos),
-                heard);
+                admin,
+                new ClassicGroups(partitions, home, commands, positions, coordinator, link, memory, random, nanos),
+                expiry);
     }
 }

@@ -7,8 +7,11 @@ import io.millrace.broker.group.HomeGroups.HomeGroup;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Bounds;
+import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -17,15 +20,16 @@ import io.millrace.replication.state.Group;
 import io.millrace.replication.state.Ownership;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Subscription;
-import io.millrace.replication.state.row.MembersRow;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -37,9 +41,10 @@ import org.jspecify.annotations.Nullable;
 public record GroupLook(
         Partitions partitions,
         HomeGroups groups,
+        ShardCommands commands,
         GroupPositions positions,
         GroupCoordinator coordinator,
-        LastHeard heard,
+        ClassicLink classic,
         InstantSource wallClock,
         LongSupplier nanos) {
     /** @param view null: the group has no members */
@@ -63,35 +68,44 @@ public record GroupLook(
                 .filter(known -> known.name().namespace().equals(caller.namespace()))
                 .filter(known -> caller.may(
                         Operation.DESCRIBE, Resource.group(known.name().name())))
-                .map(known -> summary(known, owners(known), view(known, deadlineNanos)))
+                .map(known -> members(known, deadlineNanos).summary())
                 .sorted(Comparator.comparing(GroupSummary::name))
                 .toList();
     }
 
-    /** Returns the coordinator's view; null: the group has no members. */
-    @Nullable
-    GroupView view(HomeGroup known, long deadlineNanos) {
-        return view(known, Map.of(), deadlineNanos);
+    /** Returns a group with its members, and without its partitions. */
+    public Description members(Caller caller, String name, long deadlineNanos) {
+        caller.require(Operation.DESCRIBE, Resource.group(name));
+        return members(groups.get(caller.qualify(name)), deadlineNanos);
     }
 
-    /** @param heard for classic groups: the time since each member was heard, by its id */
-    private @Nullable GroupView view(HomeGroup known, Map<String, Long> heard, long deadlineNanos) {
-        MembersRow.Stored classic = known.group().kind() == Group.Kind.CLASSIC
-                ? known.home().groups().members(known.id())
-                : null;
-        if (classic != null) {
-            return classic.count() == 0
+    Description members(HomeGroup known, long deadlineNanos) {
+        ClassicLink.Members members = classic.members(known, deadlineNanos);
+        if (members != null) {
+            GroupView view = members.group().getMembersCount() == 0
                     ? null
-                    : ClassicView.of(known.name().namespace(), classic, heard, partitions.image());
+                    : ClassicView.of(known.name().namespace(), members, partitions.image());
+            int owned = view == null ? 0 : view.partitions().size();
+            return new Description(summary(known, view, owned, members.group().getProtocolType()), view, List.of());
         }
-        return Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos);
+        GroupView view = Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos);
+        int owned = (int) known.home().groups().owners(known.id()).stream()
+                .filter(one -> one.owner() != null)
+                .count();
+        return new Description(summary(known, view, owned, "consumer"), view, List.of());
     }
 
-    private static List<Ownership> owners(HomeGroup known) {
-        return known.home().groups().owners(known.id());
+    /** Returns the paused partitions. Kafka's clients ignore a pause from the time before they used the group. */
+    static Set<PartitionId> paused(HomeGroup known) {
+        return known.group().kind() == Group.Kind.CLASSIC
+                ? Set.of()
+                : known.home().groups().owners(known.id()).stream()
+                        .filter(Ownership::paused)
+                        .map(Ownership::partition)
+                        .collect(Collectors.toSet());
     }
 
-    private static GroupSummary summary(HomeGroup known, List<Ownership> owners, @Nullable GroupView view) {
+    private static GroupSummary summary(HomeGroup known, @Nullable GroupView view, int owned, String protocolType) {
         GroupSummary.State state = known.group().state() == Group.State.DELETING
                 ? GroupSummary.State.DELETING
                 : view == null || view.members().isEmpty()
@@ -102,26 +116,20 @@ public record GroupLook(
                 known.id(),
                 state,
                 view == null ? 0 : view.members().size(),
-                known.group().kind() == Group.Kind.CLASSIC
-                        ? view == null ? 0 : view.partitions().size()
-                        : (int) owners.stream()
-                                .filter(one -> one.owner() != null)
-                                .count(),
-                (int) owners.stream().filter(Ownership::paused).count());
+                owned,
+                paused(known).size(),
+                known.group().kind() == Group.Kind.CLASSIC,
+                protocolType);
     }
 
     public Description describe(Caller caller, String name, long deadlineNanos) {
         caller.require(Operation.DESCRIBE, Resource.group(name));
         HomeGroup known = groups.get(caller.qualify(name));
-        Map<String, Long> heardNanosAgo = known.group().kind() == Group.Kind.CLASSIC
-                ? Waiting.await(heard.of(known.name()), known.resource(), deadlineNanos, nanos)
-                : Map.of();
-        GroupView view = view(known, heardNanosAgo, deadlineNanos);
-        List<Ownership> owners = owners(known);
-        List<GroupPartition> visible = partitions(known, owners, view, deadlineNanos).stream()
+        Description group = members(known, deadlineNanos);
+        List<GroupPartition> visible = partitions(known, group.view(), deadlineNanos).stream()
                 .filter(one -> caller.may(Operation.DESCRIBE, Resource.topic(one.topic())))
                 .toList();
-        return new Description(summary(known, owners, view), view, visible);
+        return new Description(group.summary(), group.view(), visible);
     }
 
     /** Returns an explainer of why partitions of the group deliver nothing. */
@@ -129,18 +137,19 @@ public record GroupLook(
         return new Explainer(group.view(), wallClock.millis());
     }
 
-    private List<GroupPartition> partitions(
-            HomeGroup known, List<Ownership> owners, @Nullable GroupView view, long deadlineNanos) {
+    private List<GroupPartition> partitions(HomeGroup known, @Nullable GroupView view, long deadlineNanos) {
         ClusterImage image = partitions.image();
-        Map<PartitionId, PositionStanding> standings = standings(known, deadlineNanos);
+        Map<Integer, Fault> silent = new HashMap<>();
+        Map<PartitionId, PositionStanding> standings = standings(known, silent, deadlineNanos);
         Map<PartitionId, GroupView.SeatView> seats = new HashMap<>();
         if (view != null) {
             view.partitions().forEach(seat -> seats.put(seat.partition(), seat));
         }
-        Set<PartitionId> paused = owners.stream()
-                .filter(Ownership::paused)
-                .map(Ownership::partition)
-                .collect(Collectors.toSet());
+        if (view != null && !view.claims()) {
+            addUncommitted(standings, seats.keySet(), silent, deadlineNanos);
+        }
+        failIfNoneAnswered(standings, silent);
+        Set<PartitionId> paused = paused(known);
         List<GroupPartition> all = new ArrayList<>();
         standings.forEach((partition, standing) -> {
             Topic topic = image.topic(partition.topic());
@@ -158,9 +167,17 @@ public record GroupLook(
      * answer, its partitions have the fault.
      */
     Map<PartitionId, PositionStanding> standings(HomeGroup known, long deadlineNanos) {
+        Map<Integer, Fault> silent = new HashMap<>();
+        Map<PartitionId, PositionStanding> standings = standings(known, silent, deadlineNanos);
+        failIfNoneAnswered(standings, silent);
+        return standings;
+    }
+
+    /** @param silent receives the faults of the shards that do not answer */
+    private Map<PartitionId, PositionStanding> standings(
+            HomeGroup known, Map<Integer, Fault> silent, long deadlineNanos) {
         // Keeps the order of the answers. Each of them is sorted, so the final sort is fast.
         Map<PartitionId, PositionStanding> standings = new LinkedHashMap<>();
-        Map<Integer, Fault> silent = new HashMap<>();
         positions.all(groups.dataShards(), known.id(), deadlineNanos).forEach((shard, answer) -> {
             try {
                 Waiting.await(answer, known.resource(), deadlineNanos, nanos)
@@ -175,7 +192,97 @@ public record GroupLook(
                 addMissing(standings, topic, silent);
             }
         }
+        if (!silent.isEmpty()) {
+            addUnanswered(standings, silent);
+        }
         return standings;
+    }
+
+    /** Adds the partitions in silent shards of the topics that the group reads: it may have positions there. */
+    private void addUnanswered(Map<PartitionId, PositionStanding> standings, Map<Integer, Fault> silent) {
+        for (UUID id : standings.keySet().stream().map(PartitionId::topic).collect(Collectors.toSet())) {
+            Topic topic = partitions.image().topic(id);
+            for (int number = 0; topic != null && number < topic.partitions().size(); number++) {
+                Fault fault = silent.get(Partitions.shardOf(topic, number));
+                if (fault != null) {
+                    standings.computeIfAbsent(new PartitionId(id, number), one -> PositionStanding.failed(one, fault));
+                }
+            }
+        }
+    }
+
+    /** An empty result would mean that the group has no positions and no lag. */
+    private static void failIfNoneAnswered(Map<PartitionId, PositionStanding> standings, Map<Integer, Fault> silent) {
+        if (standings.isEmpty() && !silent.isEmpty()) {
+            throw silent.values().iterator().next().asException();
+        }
+    }
+
+    /** Adds the assigned partitions without a position. Kafka's clients create a position by their first commit. */
+    private void addUncommitted(
+            Map<PartitionId, PositionStanding> standings,
+            Set<PartitionId> assigned,
+            Map<Integer, Fault> silent,
+            long deadlineNanos) {
+        Map<UUID, List<PartitionId>> byTopic = assigned.stream()
+                .filter(one -> !standings.containsKey(one))
+                .collect(Collectors.groupingBy(PartitionId::topic));
+        byTopic.forEach((id, missing) -> {
+            Topic topic = partitions.image().topic(id);
+            if (topic != null) {
+                uncommitted(topic, missing, silent, deadlineNanos).forEach(one -> standings.put(one.partition(), one));
+            }
+        });
+    }
+
+    private List<PositionStanding> uncommitted(
+            Topic topic, List<PartitionId> missing, Map<Integer, Fault> silent, long deadlineNanos) {
+        IntSummaryStatistics numbers =
+                missing.stream().mapToInt(PartitionId::number).summaryStatistics();
+        Map<Integer, Bounds> bounds;
+        try {
+            bounds = commands.bounds(topic, new Numbers(numbers.getMin(), numbers.getMax() + 1), deadlineNanos);
+        } catch (FaultException e) {
+            return missing.stream()
+                    .map(one -> PositionStanding.failed(one, e.fault()))
+                    .toList();
+        }
+        List<PositionStanding> standings = new ArrayList<>();
+        for (PartitionId one : missing) {
+            Fault fault = silent.get(Partitions.shardOf(topic, one.number()));
+            Bounds found = bounds.get(one.number());
+            if (fault != null) {
+                standings.add(PositionStanding.failed(one, fault));
+            } else if (found != null) {
+                standings.add(atLogStart(one, found));
+            }
+        }
+        return standings;
+    }
+
+    /** The broker does not know where a consumer began, so all records count as unread. */
+    private PositionStanding atLogStart(PartitionId partition, Bounds bounds) {
+        long records = Math.max(0, bounds.logEnd() - bounds.logStart());
+        long oldestMillis = bounds.retention().oldestMillis();
+        PositionStanding.Lag lag = records == 0
+                ? PositionStanding.Lag.NONE
+                : new PositionStanding.Lag(
+                        records,
+                        bounds.bytes(),
+                        oldestMillis == 0 ? 0 : Math.max(0, wallClock.millis() - oldestMillis));
+        return new PositionStanding(
+                partition,
+                null,
+                bounds.logStart(),
+                bounds.logStart(),
+                0,
+                null,
+                bounds.logStart(),
+                bounds.logEnd(),
+                lag,
+                0,
+                0,
+                PositionStanding.Commit.NONE);
     }
 
     private static void addMissing(

@@ -12,4 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param paused whether the partition is paused, as committed
  */
 public record GroupPartition(
-        String topic, PositionStanding standing, @Nullable SeatView seat, boolean paused) {}
+        String topic, PositionStanding standing, @Nullable SeatView seat, boolean paused) {
+    /** Whether the partition is assigned to a Kafka client, and the group has never committed on it. */
+    public boolean hasNoCommit() {
+        return standing.fault() == null
+                && standing.changedAtMicros() == 0
+                && !standing.commit().isCommitted();
+    }
+}

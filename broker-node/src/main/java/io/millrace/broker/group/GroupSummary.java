@@ -2,8 +2,22 @@ package io.millrace.broker.group;
 
 import java.util.UUID;
 
-/** A short description of a group. */
-public record GroupSummary(String name, UUID id, State state, int members, int ownedPartitions, int pausedPartitions) {
+/**
+ * A short description of a group.
+ *
+ * @param isClassic whether Kafka's clients use the group, or were the last to use it
+ * @param protocolType for Kafka's clients: {@code consumer} or {@code connect}, for example; empty: the group is classic
+ *     and never had members
+ */
+public record GroupSummary(
+        String name,
+        UUID id,
+        State state,
+        int members,
+        int ownedPartitions,
+        int pausedPartitions,
+        boolean isClassic,
+        String protocolType) {
     public enum State {
         /** The group has no members. */
         EMPTY,

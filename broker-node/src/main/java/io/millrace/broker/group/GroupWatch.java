@@ -54,7 +54,9 @@ public final class GroupWatch {
                     if (partition.standing().fault() == null) {
                         byTopic.merge(partition.topic(), partition.standing().lag(), PositionStanding.Lag::and);
                     }
-                    if (why.reason() == Explanation.Reason.OWNER_IDLE) {
+                    // Kafka's clients do not report what they process, so an idle one may be working.
+                    if (why.reason() == Explanation.Reason.OWNER_IDLE
+                            && !seen.summary().isClassic()) {
                         Seat seat = new Seat(
                                 group.name(),
                                 partition.topic(),

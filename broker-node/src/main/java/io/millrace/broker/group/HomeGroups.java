@@ -1,10 +1,10 @@
 package io.millrace.broker.group;
 
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.shard.Shard;
@@ -39,6 +39,7 @@ record HomeGroups(Partitions partitions) {
         Shard home = partitions.shard(partitions.home(name));
         Group group = home.groups().get(name.key());
         if (group == null) {
+            Groups.checkNativeName(name, partitions.image());
             throw Fault.of(
                             ErrorCode.UNKNOWN_GROUP,
                             GroupName.resource(name),
@@ -50,22 +51,28 @@ record HomeGroups(Partitions partitions) {
 
     /** Throws INVALID_GROUP_NAME if no group can have the name. */
     void check(QualifiedName name) {
-        Fault fault = TopicName.groupFault(name);
-        if (fault != null) {
-            throw fault.asException();
-        }
+        Groups.checkName(name, partitions.image());
     }
 
     /** Returns all groups whose home shards this broker leads. */
     List<HomeGroup> all() {
         List<HomeGroup> all = new ArrayList<>();
+        for (Shard home : led()) {
+            home.groups().all().forEach(group -> all.add(new HomeGroup(home, group)));
+        }
+        return all;
+    }
+
+    /** Returns the data shards that this broker leads. */
+    List<Shard> led() {
+        List<Shard> led = new ArrayList<>();
         for (int id : dataShards()) {
             Shard home = partitions.replica(id);
             if (home != null && home.leadership().leading()) {
-                home.groups().all().forEach(group -> all.add(new HomeGroup(home, group)));
+                led.add(home);
             }
         }
-        return all;
+        return led;
     }
 
     /** Returns the shards that contain partitions and groups. */

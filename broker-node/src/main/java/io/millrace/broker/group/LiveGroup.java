@@ -53,6 +53,7 @@ final class LiveGroup {
     private final CoordinatorThread thread;
     private final Partitions partitions;
     private final GroupPositions positions;
+    private final GroupMemory.Account memory;
     private final Consumer<LiveGroup> onIdle;
     private final GroupState state;
     private final Map<Long, MemberLine> lines = new HashMap<>();
@@ -78,6 +79,7 @@ final class LiveGroup {
             CoordinatorThread thread,
             Partitions partitions,
             GroupPositions positions,
+            GroupMemory.Account memory,
             Consumer<LiveGroup> onIdle) {
         this.group = group;
         this.home = home;
@@ -85,6 +87,7 @@ final class LiveGroup {
         this.thread = thread;
         this.partitions = partitions;
         this.positions = positions;
+        this.memory = memory;
         this.onIdle = onIdle;
         List<Ownership> owners = home.groups().owners(group.id());
         owners.stream().filter(one -> one.epoch() > 0).map(Ownership::partition).forEach(opened::add);
@@ -162,7 +165,9 @@ final class LiveGroup {
 
     void on(GroupEvent event) {
         if (!isOver) {
-            state.on(event, thread.nanos()).forEach(this::act);
+            List<GroupAction> actions = state.on(event, thread.nanos());
+            memory.settle(state.heapBytes());
+            actions.forEach(this::act);
         }
     }
 
@@ -411,6 +416,7 @@ final class LiveGroup {
 
     private void over() {
         isOver = true;
+        memory.settle(0);
         if (tick != null) {
             tick.cancel(false);
         }

@@ -90,6 +90,7 @@ final class LateCommitTest {
                         commands,
                         thread,
                         Runnable::run,
+                        0,
                         Time.system(),
                         System::nanoTime,
                         new Random(2))

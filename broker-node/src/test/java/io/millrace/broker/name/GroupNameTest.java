@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 class GroupNameTest {
     @Test
     void hasAnyCharactersButControlCharacters() {
-        for (String name : List.of("g", "team/billing: eu", "räkningar", "請求", ".", "x".repeat(249))) {
-            assertThat(TopicName.groupFault(Namespace.DEFAULT.qualify(name)))
+        for (String name : List.of("g", "team/billing: eu", "räkningar", "請求", ".", "", "😀", "x".repeat(32767))) {
+            assertThat(GroupName.fault(Namespace.DEFAULT.qualify(name)))
                     .as(name)
                     .isNull();
         }
-        for (String name : List.of("", "a\nb", "a\u0000b", "a\u0085b", "a\u2028b", "x".repeat(250), "請".repeat(84))) {
-            assertThat(TopicName.groupFault(Namespace.DEFAULT.qualify(name)))
+        for (String name : List.of("a\nb", "a\u0000b", "a\u0085b", "a\u2028b", "x".repeat(32768), "請".repeat(10923))) {
+            assertThat(GroupName.fault(Namespace.DEFAULT.qualify(name)))
                     .as(name)
                     .isNotNull();
         }

@@ -41,7 +41,11 @@ final class GroupDescribeCommand extends ListingCommand {
                 .mapToLong(one -> Math.max(0, one.lagRecords()))
                 .sum();
         print("");
-        print("lag " + Figures.count(behind, "record"));
+        long unknown = group.partitions().stream()
+                .filter(one -> !one.problem().isEmpty())
+                .count();
+        print("lag " + Figures.count(behind, "record")
+                + (unknown == 0 ? "" : ", unknown on " + Figures.count(unknown, "partition")));
         return ExitCode.OK;
     }
 
@@ -76,16 +80,17 @@ final class GroupDescribeCommand extends ListingCommand {
                 new Table("PARTITION", "MEMBER", ">EPOCH", ">POSITION", ">END", ">LAG", ">BYTES", "WAITING", "NOTE");
         for (GroupDescription.Partition one : group.partitions()) {
             boolean isKnown = one.problem().isEmpty();
+            boolean hasPosition = isKnown && one.changedAt() != null;
             table.row(
                     one.topicPartition(),
                     names.getOrDefault(one.owner(), "-"),
                     one.ownerEpoch(),
-                    isKnown ? Figures.count(one.position()) : "-",
+                    hasPosition ? Figures.count(one.position()) : "-",
                     isKnown ? Figures.count(one.logEnd()) : "-",
                     isKnown ? Figures.count(one.lagRecords()) : "-",
                     isKnown ? Figures.bytes(one.lagBytes()) : "-",
                     one.lagRecords() > 0 ? Figures.duration(Duration.ofMillis(one.lagMillis())) : "-",
-                    isKnown ? one.paused() ? "paused" : "" : one.problem());
+                    !isKnown ? one.problem() : !hasPosition ? "no commit yet" : one.paused() ? "paused" : "");
         }
         return table;
     }

@@ -31,8 +31,10 @@ final class GroupExportCommand extends ClientCommand {
                         ExitCode.UNAVAILABLE,
                         "where the group stands on " + each.topicPartition() + " is not known now: " + each.problem());
             }
-            positions.add(new SavedPositions.Saved(
-                    each.topicPartition().topic(), each.topicPartition().partition(), each.position()));
+            if (each.changedAt() != null) {
+                positions.add(new SavedPositions.Saved(
+                        each.topicPartition().topic(), each.topicPartition().partition(), each.position()));
+            }
         }
         terminal.out().println(RecordJson.of(new SavedPositions(name, positions)));
         return ExitCode.OK;

@@ -11,7 +11,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "pause",
         header = "Take partitions from a group's members until 'resume'.",
-        description = "Members finish what they have begun. Reading stops until 'resume', also across restarts.",
+        description = "Members finish what they have begun. Reading stops until 'resume', also across restarts."
+                + " A group of Kafka's clients cannot be paused.",
         footer = {
             "",
             "Examples:",

@@ -43,6 +43,7 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
         FindCoordinatorResponseData response = new FindCoordinatorResponseData();
         if (call.version() >= FIRST_WITH_MANY_KEYS) {
             List<Coordinator> found = request.coordinatorKeys().stream()
+                    .distinct()
                     .map(key -> find(call, key, request.keyType()))
                     .toList();
             return response.setCoordinators(found);
@@ -66,9 +67,9 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
             return found.setErrorCode(KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
                     .setErrorMessage("This broker has no transactions.");
         }
-        if (!call.caller().may(Operation.DESCRIBE, Resource.group(key))) {
+        if (!call.caller().mayOrReport(Operation.DESCRIBE, Resource.group(key))) {
             return found.setErrorCode(KafkaError.GROUP_AUTHORIZATION_FAILED)
-                    .setErrorMessage("There is no group " + key + " that the user may see.");
+                    .setErrorMessage("The user may not describe this group.");
         }
         int leader;
         try {

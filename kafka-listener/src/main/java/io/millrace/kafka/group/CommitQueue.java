@@ -27,6 +27,7 @@ final class CommitQueue {
     private final Executor blocking;
     private final Writer writer;
     private final Map<Integer, Lane> lanes = new HashMap<>();
+    private CompletableFuture<Void> drained = CompletableFuture.completedFuture(null);
 
     /** Writes positions in one shard; blocks. */
     interface Writer {
@@ -51,9 +52,17 @@ final class CommitQueue {
         return lanes.isEmpty();
     }
 
+    /** Returns a future that completes when the queue is empty. */
+    CompletableFuture<Void> drained() {
+        return drained;
+    }
+
     /** Writes positions. The future completes on the coordinator's thread, or fails with the fault of the write. */
     CompletableFuture<Void> add(int shard, int generation, List<StoredPosition> positions) {
         CompletableFuture<Void> done = new CompletableFuture<>();
+        if (lanes.isEmpty()) {
+            drained = new CompletableFuture<>();
+        }
         Lane lane = lanes.computeIfAbsent(shard, id -> new Lane());
         lane.waiting.add(new Commit(generation, positions, false, done));
         writeNext(shard, lane);
@@ -67,6 +76,9 @@ final class CommitQueue {
         Commit first = lane.waiting.peek();
         if (first == null) {
             lanes.remove(shard);
+            if (lanes.isEmpty()) {
+                drained.complete(null);
+            }
             return;
         }
         List<Commit> together = new ArrayList<>();

@@ -5,6 +5,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
+import io.millrace.broker.group.ClassicLink;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
@@ -24,20 +25,26 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates the classic groups whose home shards this broker leads. One thread passes the events of each group to its
  * state machine. Thread safe; no method blocks.
  */
-public final class Coordinator {
+public final class Coordinator implements ClassicLink.Coordinator {
     private final ClassicGroups groups;
     private final CoordinatorThread thread;
+    private final Executor blocking;
     private final RunningGroups running;
+
+    /** Decides about requests for groups that do not exist; it never receives an event. */
+    private final ClassicGroup missing;
 
     /** @param blocking runs calls to shards */
     public Coordinator(
@@ -48,12 +55,20 @@ public final class Coordinator {
             Rebalances rebalances) {
         this.groups = groups;
         this.thread = thread;
+        this.blocking = blocking;
+        this.missing = new ClassicGroup(Snapshot.empty(0), limits, 0);
         this.running = new RunningGroups(groups, thread, blocking, limits, rebalances);
     }
 
     /** Starts to take over the groups of shards that this broker begins to lead. */
     public void start() {
+        groups.link().connect(this);
         thread.run(running::look);
+    }
+
+    /** Runs a task on the coordinator's thread. The future has its result or its failure. */
+    private <T extends @Nullable Object> CompletableFuture<T> onThread(Supplier<CompletableFuture<T>> task) {
+        return CompletableFuture.completedFuture(task).thenComposeAsync(Supplier::get, thread::run);
     }
 
     /**
@@ -69,47 +84,67 @@ public final class Coordinator {
             String name,
             boolean create,
             Function<@Nullable RunningGroup, CompletableFuture<T>> event) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
         try {
             groups.check(caller, operation, name);
         } catch (FaultException e) {
             return CompletableFuture.failedFuture(e);
         }
-        thread.run(() -> {
-            var unused = running.find(caller.qualify(name), create)
-                    .thenCompose(event)
-                    .whenComplete((value, failure) -> {
-                        if (failure == null) {
-                            answer.complete(value);
-                        } else {
-                            answer.completeExceptionally(Waiting.faultOf(failure, GroupName.resource(name))
-                                    .asException());
-                        }
-                    });
-        });
-        return answer;
+        return onThread(() -> running.with(caller.qualify(name), create, event));
     }
 
-    /** @param request receives the number of the request */
+    /** As {@link #with}, for a request of a member. The group with the empty name can only store positions. */
+    private <T> CompletableFuture<T> asMember(
+            Caller caller, String name, boolean create, Function<@Nullable RunningGroup, CompletableFuture<T>> event) {
+        return name.isEmpty()
+                ? CompletableFuture.failedFuture(
+                        GroupName.invalid(caller.qualify(name)).asException())
+                : with(caller, Operation.READ, name, create, event);
+    }
+
+    /**
+     * Adds a member. Creates the group only for a request that it accepts.
+     *
+     * @param request receives the number of the request
+     */
     public CompletableFuture<Action.Joined> join(ConnectionLogin login, String name, LongFunction<Join> request) {
-        return with(
-                login.caller(),
-                Operation.READ,
-                name,
-                true,
-                group -> present(group)
-                        .join(number -> present(group).state.join(request.apply(number), thread.nanos()))
-                        .thenApply(joined -> {
-                            if (joined.error() == KafkaError.NONE) {
-                                present(group).heard(joined.memberId(), login);
-                            }
-                            return joined;
-                        }));
+        return asMember(login.caller(), name, false, group -> {
+            if (group != null) {
+                return join(group, login, request);
+            }
+            Join first = request.apply(0);
+            short error = missing.joinError(first);
+            if (error != KafkaError.NONE) {
+                return CompletableFuture.completedFuture(
+                        Action.Joined.failed(0, error, first.member().id()));
+            }
+            groups.memory()
+                    .admit(login, RunningGroup.heapBytes(name) + missing.growth(first), GroupName.resource(name));
+            return running.with(login.caller().qualify(name), true, created -> join(present(created), login, request));
+        });
+    }
+
+    private CompletableFuture<Action.Joined> join(
+            RunningGroup group, ConnectionLogin login, LongFunction<Join> request) {
+        long base = group.state.isIdle()
+                ? RunningGroup.heapBytes(group.opened.name().name())
+                : 0;
+        admit(login, group, base + group.state.growth(request.apply(0)));
+        return group.join(number -> group.state.join(request.apply(number), thread.nanos()))
+                .thenApply(joined -> {
+                    if (joined.error() == KafkaError.NONE) {
+                        group.heard(joined.memberId(), login);
+                    }
+                    return joined;
+                });
+    }
+
+    private void admit(ConnectionLogin login, RunningGroup group, long growthBytes) {
+        groups.memory().admit(login, growthBytes, GroupName.resource(group.opened.name()));
     }
 
     /** Parameters: as for {@link ClassicGroup#sync}. */
     public CompletableFuture<Action.Synced> sync(
-            Caller caller,
+            ConnectionLogin login,
             String name,
             String member,
             String instance,
@@ -117,22 +152,21 @@ public final class Coordinator {
             String type,
             String protocol,
             Map<String, ByteString> assignments) {
-        return with(
-                caller,
-                Operation.READ,
-                name,
-                false,
-                group -> group == null
-                        ? CompletableFuture.completedFuture(
-                                new Action.Synced(0, KafkaError.UNKNOWN_MEMBER_ID, "", "", ByteString.EMPTY))
-                        : group.sync(number -> group.state.sync(
-                                number, member, instance, generation, type, protocol, assignments, thread.nanos())));
+        return asMember(login.caller(), name, false, group -> {
+            if (group == null) {
+                return CompletableFuture.completedFuture(
+                        new Action.Synced(0, KafkaError.UNKNOWN_MEMBER_ID, "", "", ByteString.EMPTY));
+            }
+            admit(login, group, group.state.growth(member, assignments));
+            return group.sync(number -> group.state.sync(
+                    number, member, instance, generation, type, protocol, assignments, thread.nanos()));
+        });
     }
 
     /** Notes a heartbeat. Returns an error; 0: none. */
     public CompletableFuture<Short> heartbeat(
             ConnectionLogin login, String name, String member, String instance, int generation) {
-        return with(login.caller(), Operation.READ, name, false, group -> {
+        return asMember(login.caller(), name, false, group -> {
             if (group == null) {
                 return CompletableFuture.completedFuture(KafkaError.UNKNOWN_MEMBER_ID);
             }
@@ -147,9 +181,9 @@ public final class Coordinator {
     /** A member that leaves: its id, or its instance name. */
     public record Leaving(String member, String instance) {}
 
-    /** Removes members. Returns an error for each; 0: none. */
+    /** Removes members. Returns an error for each; 0: none. If the group becomes empty, that is stored first. */
     public CompletableFuture<List<Short>> leave(Caller caller, String name, List<Leaving> leaving) {
-        return with(caller, Operation.READ, name, false, group -> {
+        return asMember(caller, name, false, group -> {
             List<Short> errors = new ArrayList<>();
             for (Leaving one : leaving) {
                 errors.add(
@@ -157,22 +191,41 @@ public final class Coordinator {
                                 ? KafkaError.UNKNOWN_MEMBER_ID
                                 : group.state.leave(one.member(), one.instance(), thread.nanos()));
             }
-            if (group != null) {
-                group.tick();
+            if (group == null) {
+                return CompletableFuture.completedFuture(errors);
             }
-            return CompletableFuture.completedFuture(errors);
+            group.tick();
+            return group.writes
+                    .last()
+                    .thenApply(stored -> errors.stream()
+                            .map(error -> error == KafkaError.NONE ? stored : error)
+                            .toList());
         });
     }
 
-    /** Returns the nanoseconds since each member of a group was heard, by its id. */
-    public CompletableFuture<Map<String, Long>> heard(QualifiedName name) {
-        return with(
-                Caller.BROKER.in(name.namespace()),
-                Operation.DESCRIBE,
-                name.name(),
-                false,
-                group -> CompletableFuture.completedFuture(
-                        group == null ? Map.of() : group.state.heard(thread.nanos())));
+    @Override
+    public CompletableFuture<ClassicLink.@Nullable Members> members(QualifiedName name, UUID id) {
+        return onThread(() -> {
+            RunningGroup group = running.valid(name);
+            return group == null || !group.opened.id().equals(id)
+                    ? CompletableFuture.<ClassicLink.@Nullable Members>completedFuture(null)
+                    : CompletableFuture.<ClassicLink.@Nullable Members>supplyAsync(group.members(), blocking);
+        });
+    }
+
+    @Override
+    public CompletableFuture<Void> suspend(QualifiedName name, CompletableFuture<Void> resumed) {
+        return onThread(() -> running.suspend(name, resumed));
+    }
+
+    @Override
+    public void fence(QualifiedName name, long epoch) {
+        thread.run(() -> {
+            RunningGroup group = running.valid(name);
+            if (group != null) {
+                group.reset(epoch);
+            }
+        });
     }
 
     /** A group as its coordinator sees it. */
@@ -192,19 +245,17 @@ public final class Coordinator {
         return new View(group.opened, group.state.state(), group.state.snapshot());
     }
 
-    /** Returns the groups of the caller's namespace that have members, by name. */
-    public CompletableFuture<Map<String, View>> views(Caller caller) {
-        CompletableFuture<Map<String, View>> answer = new CompletableFuture<>();
-        thread.run(() -> {
-            Map<String, View> views = new HashMap<>();
+    /** Returns the states of the loaded groups of the caller's namespace, by name. */
+    public CompletableFuture<Map<String, ClassicGroup.State>> states(Caller caller) {
+        return onThread(() -> {
+            Map<String, ClassicGroup.State> states = new HashMap<>();
             running.all().forEach((name, group) -> {
                 if (name.namespace().equals(caller.namespace())) {
-                    views.put(name.name(), view(group));
+                    states.put(name.name(), group.state.state());
                 }
             });
-            answer.complete(views);
+            return CompletableFuture.completedFuture(states);
         });
-        return answer;
     }
 
     private static RunningGroup present(@Nullable RunningGroup group) {
@@ -215,10 +266,10 @@ public final class Coordinator {
     }
 
     /**
-     * Commits positions.
+     * Commits positions. Creates the group only for a client that is no member and has something to store.
      *
      * @param byShard the positions, by the shard of their partition
-     * @return the error; 0: all positions are stored
+     * @return the error; 0: all positions are stored; GROUP_ID_NOT_FOUND: a member named a group that does not exist
      */
     public CompletableFuture<Short> commit(
             Caller caller,
@@ -227,12 +278,16 @@ public final class Coordinator {
             String instance,
             int generation,
             Map<Integer, List<StoredPosition>> byShard) {
+        boolean create = generation < 0 && !byShard.isEmpty();
         return with(
                 caller,
                 Operation.READ,
                 name,
-                true,
-                group -> commit(present(group), member, instance, generation, byShard, true));
+                create,
+                group -> group != null
+                        ? commit(group, member, instance, generation, byShard, true)
+                        : CompletableFuture.completedFuture(
+                                generation < 0 ? KafkaError.NONE : KafkaError.GROUP_ID_NOT_FOUND));
     }
 
     private CompletableFuture<Short> commit(

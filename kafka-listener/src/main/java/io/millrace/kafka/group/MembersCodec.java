@@ -12,6 +12,11 @@ final class MembersCodec {
     private MembersCodec() {}
 
     static byte[] encode(Snapshot snapshot) {
+        return message(snapshot).toByteArray();
+    }
+
+    static GroupMembers message(Snapshot snapshot) {
+        AssignedTopics assigned = new AssignedTopics(snapshot.protocolType());
         GroupMembers.Builder out = GroupMembers.newBuilder()
                 .setProtocolType(snapshot.protocolType())
                 .setProtocol(snapshot.protocol())
@@ -25,12 +30,12 @@ final class MembersCodec {
                     .setSessionMillis(one.sessionMillis())
                     .setRebalanceMillis(one.rebalanceMillis())
                     .setAssignment(one.assignment())
-                    .addAllTopics(AssignedTopics.of(snapshot.protocolType(), one.assignment()));
+                    .addAllTopics(assigned.of(one.assignment()));
             one.protocols()
                     .forEach(protocol -> member.addProtocols(
                             MemberProtocol.newBuilder().setName(protocol.name()).setMetadata(protocol.metadata())));
         }
-        return out.build().toByteArray();
+        return out.build();
     }
 
     static Snapshot decode(MembersRow.Stored stored) {

@@ -3,7 +3,9 @@ package io.millrace.kafka.group;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.group.ClassicGroups.Opened;
+import io.millrace.broker.group.ClassicLink;
 import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.group.GroupMemory;
 import io.millrace.broker.name.GroupName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -13,15 +15,13 @@ import io.millrace.kafka.group.state.ClassicGroup;
 import io.millrace.kafka.group.state.Snapshot;
 import io.millrace.kafka.metrics.Rebalances;
 import io.millrace.kafka.security.ConnectionLogin;
-import io.millrace.replication.state.CommandResult;
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,14 +32,15 @@ import org.slf4j.LoggerFactory;
  */
 final class RunningGroup {
     private static final Logger LOG = LoggerFactory.getLogger(RunningGroup.class);
-    private static final long STORE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Maximum size of the stored members. */
-    private static final int MAX_BYTES = 8 << 20;
+    /** The heap for a group without members, and without its name. */
+    private static final int GROUP_BYTES = 1536;
 
     final Opened opened;
     final ClassicGroup state;
     final CommitQueue commits;
+    final MemberWrites writes;
+    private final GroupMemory.Account memory;
     private final CoordinatorThread thread;
     private final Rebalances rebalances;
     private final Map<Long, CompletableFuture<Action.Joined>> joins = new HashMap<>();
@@ -55,10 +56,14 @@ final class RunningGroup {
     /** When the current rebalance began; null: there is none. */
     private @Nullable Long rebalancingSince;
 
+    /** When the last rebalance ended, or when the group was loaded. */
+    private long stableSince;
+
     RunningGroup(
             Opened opened,
             ClassicGroup.Limits limits,
             CommitQueue commits,
+            GroupMemory.Account memory,
             CoordinatorThread thread,
             Rebalances rebalances) {
         this.rebalances = rebalances;
@@ -66,7 +71,15 @@ final class RunningGroup {
         this.commits = commits;
         this.thread = thread;
         this.state = new ClassicGroup(MembersCodec.decode(opened.members()), limits, thread.nanos());
-        schedule();
+        this.writes = new MemberWrites(opened, thread);
+        this.memory = memory;
+        this.stableSince = thread.nanos();
+        perform(List.of());
+    }
+
+    /** Returns an estimate of the heap that a group without members occupies. */
+    static long heapBytes(String name) {
+        return GROUP_BYTES + 2L * name.length();
     }
 
     /** Whether this broker still coordinates the group, and the group was not deleted. */
@@ -74,9 +87,43 @@ final class RunningGroup {
         return !isClosed && opened.isLed() && opened.isCurrent();
     }
 
-    /** Whether nothing is left to coordinate. */
+    /** Whether nothing is left to coordinate, and the stored state says so too. */
     boolean isIdle() {
-        return state.isIdle() && joins.isEmpty() && syncs.isEmpty() && commits.isEmpty();
+        return state.isIdle()
+                && joins.isEmpty()
+                && syncs.isEmpty()
+                && commits.isEmpty()
+                && writes.isEmpty()
+                && !writes.isOutdated();
+    }
+
+    /** Stores again that the group is empty, if that has failed. Otherwise its last members would return. */
+    void repairStored() {
+        if (state.isIdle() && writes.isEmpty() && writes.isOutdated()) {
+            var unused = writes.add(state.snapshot());
+        }
+    }
+
+    /** Returns a future that completes when the writes that are in progress have ended. */
+    CompletableFuture<Void> drained() {
+        return writes.last().thenCompose(error -> commits.drained());
+    }
+
+    /** Returns a supplier of the current members, which any thread may call. It parses their assignments. */
+    Supplier<ClassicLink.@Nullable Members> members() {
+        Snapshot snapshot = state.snapshot();
+        boolean isRebalancing =
+                state.state() == ClassicGroup.State.PREPARING || state.state() == ClassicGroup.State.COMPLETING;
+        boolean isIdle = state.isIdle();
+        long stableNanos = thread.nanos() - stableSince;
+        Map<String, Long> heard = state.heard(thread.nanos());
+        return () -> new ClassicLink.Members(
+                snapshot.generation(), MembersCodec.message(snapshot), isRebalancing, isIdle, stableNanos, heard);
+    }
+
+    /** See {@link ClassicGroup#reset}. */
+    void reset(long epoch) {
+        perform(state.reset((int) Math.min(Integer.MAX_VALUE - 1, epoch), thread.nanos()));
     }
 
     /** @param event receives the number of the request */
@@ -151,9 +198,11 @@ final class RunningGroup {
                     answer.complete(synced);
                 }
             } else if (action instanceof Action.Store store) {
-                store(store);
+                long number = store.number();
+                var unused = writes.add(store.snapshot()).thenAccept(error -> stored(number, error));
             }
         }
+        memory.settle(isClosed ? 0 : heapBytes(opened.name().name()) + state.heapBytes());
         measure();
         schedule();
     }
@@ -165,42 +214,11 @@ final class RunningGroup {
             rebalancingSince = thread.nanos();
         } else if (state.state() == ClassicGroup.State.STABLE && since != null) {
             rebalances.completed(thread.nanos() - since);
+            stableSince = thread.nanos();
             rebalancingSince = null;
         } else if (state.state() == ClassicGroup.State.EMPTY) {
             rebalancingSince = null;
         }
-    }
-
-    private void store(Action.Store store) {
-        Snapshot snapshot = store.snapshot();
-        byte[] members = MembersCodec.encode(snapshot);
-        if (members.length > MAX_BYTES) {
-            LOG.warn(
-                    "Group {} is refused: its subscriptions and assignments have {} bytes, more than {}. Use fewer "
-                            + "members or topics",
-                    opened.name(),
-                    members.length,
-                    MAX_BYTES);
-            thread.run(() -> stored(store.number(), KafkaError.GROUP_MAX_SIZE_REACHED));
-            return;
-        }
-        var unused = opened.home()
-                .putMembers(
-                        opened.id(),
-                        snapshot.generation(),
-                        snapshot.members().size(),
-                        ByteBuffer.wrap(members),
-                        thread.deadline(STORE_NANOS))
-                .whenComplete((result, failure) -> thread.run(() -> stored(store, result, failure)));
-    }
-
-    private void stored(Action.Store store, @Nullable CommandResult result, @Nullable Throwable failure) {
-        if (result instanceof CommandResult.GroupChanged) {
-            stored(store.number(), KafkaError.NONE);
-            return;
-        }
-        LOG.info("Members of group {} are not stored: {}", opened.name(), failure == null ? result : failure);
-        stored(store.number(), KafkaError.NOT_COORDINATOR);
     }
 
     private void stored(long number, short error) {
@@ -221,6 +239,7 @@ final class RunningGroup {
     /** Ends coordination here. Waiting clients look for the next coordinator. */
     void close() {
         isClosed = true;
+        memory.settle(0);
         schedule();
         Fault moved = Fault.of(
                 ErrorCode.NOT_LEADER,

@@ -2,6 +2,7 @@ package io.millrace.kafka.group;
 
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
+import io.millrace.broker.group.ClassicLink;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -17,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,7 +40,12 @@ final class RunningGroups {
     private final ClassicGroup.Limits limits;
     private final Rebalances rebalances;
     private final Map<QualifiedName, RunningGroup> running = new HashMap<>();
-    private final Map<QualifiedName, CompletableFuture<@Nullable RunningGroup>> opening = new HashMap<>();
+
+    /** Groups that are being loaded. A future has whether the group turned out not to exist. */
+    private final Map<QualifiedName, CompletableFuture<Boolean>> opening = new HashMap<>();
+
+    /** Groups whose requests wait for a change of the core. */
+    private final Map<QualifiedName, CompletableFuture<Void>> suspended = new HashMap<>();
 
     /** When the next warning about old formats may be logged. */
     private long warnAfter = Long.MIN_VALUE;
@@ -73,6 +80,7 @@ final class RunningGroups {
                 end(one);
             } else {
                 one.removeRevoked();
+                one.repairStored();
             }
         }
         Map<Integer, Long> before = terms;
@@ -96,7 +104,7 @@ final class RunningGroups {
                         return;
                     }
                     for (QualifiedName name : names) {
-                        var unusedGroup = find(name, false);
+                        var unusedGroup = with(name, false, group -> CompletableFuture.completedFuture(true));
                     }
                 }));
     }
@@ -115,38 +123,78 @@ final class RunningGroups {
     }
 
     /**
-     * Returns a group. The future completes on the coordinator's thread.
+     * Passes a group to an event, once the group is loaded and is not suspended.
      *
-     * @param create whether to create the group if it does not exist; otherwise the result is then null
+     * @param create whether to create the group if it does not exist; otherwise the event then receives null
      */
-    CompletableFuture<@Nullable RunningGroup> find(QualifiedName name, boolean create) {
-        RunningGroup known = running.get(name);
-        if (known != null && known.isValid()) {
-            return CompletableFuture.completedFuture(known);
+    <T> CompletableFuture<T> with(
+            QualifiedName name, boolean create, Function<@Nullable RunningGroup, CompletableFuture<T>> event) {
+        CompletableFuture<Void> change = suspended.get(name);
+        if (change != null) {
+            return change.thenCompose(ended -> with(name, create, event));
         }
+        RunningGroup known = valid(name);
         if (known != null) {
-            end(known);
+            return event.apply(known);
         }
-        CompletableFuture<@Nullable RunningGroup> already = opening.get(name);
+        CompletableFuture<Boolean> already = opening.get(name);
         if (already != null) {
             return already.thenCompose(
-                    found -> found == null && create ? find(name, true) : CompletableFuture.completedFuture(found));
+                    isMissing -> isMissing && !create ? event.apply(null) : with(name, create, event));
         }
         if (!groups.isAvailable()) {
             return CompletableFuture.failedFuture(unavailable(name));
         }
-        CompletableFuture<@Nullable RunningGroup> answer = new CompletableFuture<>();
-        opening.put(name, answer);
+        return open(name, create, event);
+    }
+
+    /** Returns a group that is loaded; null: it is not. */
+    @Nullable
+    RunningGroup valid(QualifiedName name) {
+        RunningGroup known = running.get(name);
+        if (known != null && !known.isValid()) {
+            end(known);
+            return null;
+        }
+        return known;
+    }
+
+    private <T> CompletableFuture<T> open(
+            QualifiedName name, boolean create, Function<@Nullable RunningGroup, CompletableFuture<T>> event) {
+        CompletableFuture<Boolean> others = new CompletableFuture<>();
+        opening.put(name, others);
+        CompletableFuture<@Nullable Opened> loaded = new CompletableFuture<>();
+        CompletableFuture<T> answer = loaded.thenCompose(opened -> event.apply(opened == null ? null : run(opened)));
         var unused = submit(() -> groups.open(name, create, thread.deadline(OPEN_NANOS)))
                 .whenComplete((opened, failure) -> thread.run(() -> {
                     opening.remove(name);
+                    // The first event precedes those that waited, so a new group is in use before it can expire.
                     if (failure != null) {
-                        answer.completeExceptionally(failure);
+                        loaded.completeExceptionally(failure);
+                        others.completeExceptionally(failure);
                     } else {
-                        answer.complete(opened == null ? null : run(opened));
+                        loaded.complete(opened);
+                        others.complete(opened == null);
                     }
                 }));
         return answer;
+    }
+
+    /** See {@link ClassicLink.Coordinator#suspend}. */
+    CompletableFuture<Void> suspend(QualifiedName name, CompletableFuture<Void> resumed) {
+        CompletableFuture<?> before = suspended.containsKey(name) ? suspended.get(name) : opening.get(name);
+        if (before != null) {
+            return before.handle((value, failure) -> true).thenCompose(ended -> suspend(name, resumed));
+        }
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        suspended.put(name, ended);
+        var unused = resumed.thenRun(() -> thread.run(() -> {
+            suspended.remove(name);
+            ended.complete(null);
+            var unusedGroup = valid(name); // ends the waiting requests of a deleted group
+        }));
+        RunningGroup known = running.get(name);
+        return known == null ? CompletableFuture.completedFuture(null) : known.drained();
     }
 
     private FaultException unavailable(QualifiedName name) {
@@ -171,7 +219,8 @@ final class RunningGroups {
                 blocking,
                 (shard, generation, positions) ->
                         groups.store(opened, shard, generation, positions, thread.deadline(OPEN_NANOS)));
-        RunningGroup group = new RunningGroup(opened, limits, commits, thread, rebalances);
+        RunningGroup group =
+                new RunningGroup(opened, limits, commits, groups.memory().open(), thread, rebalances);
         running.put(opened.name(), group);
         return group;
     }

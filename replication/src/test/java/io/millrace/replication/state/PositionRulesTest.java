@@ -114,7 +114,9 @@ class PositionRulesTest {
                 .isEqualTo(new CommandResult.GroupCreated(
                         new Group(GROUP, "g", Group.Kind.MILLRACE, 0, Group.State.LIVE), false));
         assertRefused(execute(new ShardCommand.CreateGroup("h", GROUP)), ErrorCode.INVALID_REQUEST);
-        assertRefused(execute(new ShardCommand.CreateGroup("", new UUID(6, 6))), ErrorCode.INVALID_GROUP_NAME);
+        assertRefused(
+                execute(new ShardCommand.CreateGroup("g".repeat(1 << 16), new UUID(6, 6))),
+                ErrorCode.INVALID_GROUP_NAME);
         execute(new ShardCommand.InitPosition(HANDLE, GROUP, 0));
         assertThat(execute(new ShardCommand.DropGroup(GROUP))).isEqualTo(new CommandResult.GroupDropped(true, 1));
         assertThat(execute(new ShardCommand.DropGroup(GROUP))).isEqualTo(new CommandResult.GroupDropped(false, 0));

@@ -172,9 +172,22 @@ public final class GroupState {
         Session session = sessions.on(event.stream());
         if (session != null) {
             session.heardAt = now;
-            session.inHand = event.inHand();
+            session.inHand = event.inHand().stream()
+                    .filter(one -> owns(session, one.partition()))
+                    .limit(seats.size())
+                    .toList();
             actions.add(new GroupAction.Pong(event.stream(), event.number()));
         }
+    }
+
+    private boolean owns(Session session, PartitionId partition) {
+        Seat seat = seats.get(partition);
+        return seat != null && session.id.equals(seat.owner);
+    }
+
+    /** Returns an estimate of the heap that the members occupy. */
+    public long heapBytes() {
+        return sessions.heapBytes();
     }
 
     private void joined(GroupEvent.Joined event) {

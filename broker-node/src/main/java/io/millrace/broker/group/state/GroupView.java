@@ -10,15 +10,16 @@ import org.jspecify.annotations.Nullable;
  * A snapshot of a group, from its coordinator.
  *
  * @param claims whether members claim the position of a partition before they read; those of classic groups do not
+ * @param isRebalancing whether a classic group waits for its members or for their assignment
  */
-public record GroupView(List<MemberView> members, List<SeatView> partitions, boolean claims) {
+public record GroupView(List<MemberView> members, List<SeatView> partitions, boolean claims, boolean isRebalancing) {
     public GroupView {
         members = List.copyOf(members);
         partitions = List.copyOf(partitions);
     }
 
     public GroupView(List<MemberView> members, List<SeatView> partitions) {
-        this(members, partitions, true);
+        this(members, partitions, true, false);
     }
 
     /**
@@ -57,7 +58,9 @@ public record GroupView(List<MemberView> members, List<SeatView> partitions, boo
 
     /** Whether partitions are being reassigned, or are about to be. */
     public boolean isHandingOver() {
-        return partitions.stream()
-                .anyMatch(one -> one.isBeingReleased() || (one.owner() == null && one.isWanted() && !one.paused()));
+        return isRebalancing
+                || partitions.stream()
+                        .anyMatch(one ->
+                                one.isBeingReleased() || (one.owner() == null && one.isWanted() && !one.paused()));
     }
 }

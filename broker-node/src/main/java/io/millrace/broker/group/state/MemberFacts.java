@@ -22,4 +22,12 @@ public record MemberFacts(
     public MemberFacts {
         topics = Set.copyOf(topics);
     }
+
+    /** Returns an estimate of the heap that a member with these properties occupies. */
+    public long heapBytes() {
+        long texts = (long) instance.length() + clientId.length() + host.length() + rack.length();
+        return 1024
+                + 2 * texts
+                + topics.stream().mapToLong(topic -> 64 + topic.length()).sum();
+    }
 }

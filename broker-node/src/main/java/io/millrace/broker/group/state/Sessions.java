@@ -14,17 +14,26 @@ import org.jspecify.annotations.Nullable;
 final class Sessions {
     private final Map<UUID, Session> byId = new TreeMap<>();
     private final Map<Long, Session> byStream = new HashMap<>();
+    private long heapBytes;
 
     void add(Session session) {
-        byId.put(session.id, session);
+        heapBytes += heapBytes(session) - heapBytes(byId.put(session.id, session));
         if (!session.isAway()) {
             byStream.put(session.stream, session);
         }
     }
 
     void remove(Session session) {
-        byId.remove(session.id);
+        heapBytes -= heapBytes(byId.remove(session.id));
         byStream.remove(session.stream);
+    }
+
+    private static long heapBytes(@Nullable Session session) {
+        return session == null ? 0 : session.facts.heapBytes();
+    }
+
+    long heapBytes() {
+        return heapBytes;
     }
 
     /** Removes the member's stream, whose events are then ignored; the member stays in the group. */

@@ -1,9 +1,10 @@
 package io.millrace.broker.metadata.routing;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -11,6 +12,7 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.row.GroupRow;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -59,7 +61,7 @@ public final class Groups {
      * @throws FaultException also GROUP_HAS_MEMBERS, GROUP_NOT_READY
      */
     public UUID withoutMembers(QualifiedName name, long deadlineNanos) {
-        checkName(name);
+        checkNativeName(name, partitions.image());
         FoundGroup found = commands.findGroup(partitions.home(name), name.key(), deadlineNanos);
         if (found != null && found.hasMembers()) {
             throw Fault.of(
@@ -94,15 +96,37 @@ public final class Groups {
         }
     }
 
-    private static void checkName(QualifiedName name) {
-        Fault fault = TopicName.groupFault(name);
+    /**
+     * Checks that a group can have a name in the cluster's formats.
+     *
+     * @throws FaultException INVALID_GROUP_NAME
+     */
+    public static void checkName(QualifiedName name, ClusterImage image) {
+        Fault fault = GroupName.fault(name);
         if (fault != null) {
             throw fault.asException();
         }
+        if (image.formats() < Formats.THIRD && !GroupName.fitsOldFormats(name)) {
+            throw Fault.of(
+                            ErrorCode.INVALID_GROUP_NAME,
+                            GroupName.resource(name),
+                            "Until the upgrade is finalised, a group name has 1 to " + GroupRow.SHORT_NAME_BYTES
+                                    + " bytes, including its namespace. When all brokers run this release, run:"
+                                    + " millrace cluster finalize")
+                    .asException();
+        }
+    }
+
+    /** As {@link #checkName}, for Millrace's own protocol, in which an empty name is a missing one. */
+    public static void checkNativeName(QualifiedName name, ClusterImage image) {
+        if (name.name().isEmpty()) {
+            throw GroupName.invalid(name).asException();
+        }
+        checkName(name, image);
     }
 
     private @Nullable UUID find(QualifiedName name, long deadlineNanos) {
-        checkName(name);
+        checkNativeName(name, partitions.image());
         synchronized (lock) {
             UUID known = seen.get(name);
             if (known != null) {

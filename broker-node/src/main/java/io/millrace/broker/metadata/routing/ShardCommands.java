@@ -70,6 +70,10 @@ public final class ShardCommands {
         return new ShardCommands(partitions, nanos, maxGroups, new Cluster(self, atLeader, remote));
     }
 
+    public GroupLimit groupLimit() {
+        return groupLimit;
+    }
+
     /** Makes a call to the leader of a shard. A standalone broker leads all shards. */
     private <A extends @Nullable Object> A atLeader(
             int shard, long deadlineNanos, Supplier<A> here, BiFunction<RemoteShards, Integer, A> there) {

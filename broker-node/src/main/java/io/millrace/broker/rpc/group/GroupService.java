@@ -190,6 +190,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                 .setMembers(group.members())
                 .setOwnedPartitions(group.ownedPartitions())
                 .setPausedPartitions(group.pausedPartitions())
+                .setKafka(group.isClassic())
                 .build();
     }
 

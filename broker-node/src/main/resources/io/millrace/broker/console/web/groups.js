@@ -55,12 +55,14 @@ const BAD = new Set(['UNAVAILABLE', 'NO_MEMBERS', 'NOT_SUBSCRIBED', 'OWNER_IDLE'
 
 const some = (names) => (names.length > 6 ? `${names.slice(0, 5).join(', ')} and ${names.length - 5} more` : names.join(', '));
 
+const isCommitted = (partition) => Number(partition.changedAtMicros) > 0;
+
 export function group([name], signal) {
   const actions = h('div', { class: 'actions' });
   let isPaused;
   const now = live(3, signal, async () => {
     const found = await call('group.DescribeGroup', { group: name, maxPartitions: PAGE, explain: true }, { signal });
-    offer(found.group.pausedPartitions > 0);
+    offer(found.group.kafka ? null : found.group.pausedPartitions > 0);
     const members = new Map(found.members.map((one) => [one.id, one.instance || one.clientId || one.host || one.id.slice(0, 8)]));
     return h('div', {},
       figures(
@@ -75,8 +77,8 @@ export function group([name], signal) {
       table('Partitions', ['Partition', '>Behind', '>Oldest', '>~Position', '>~End', '~Read by', '~Last commit'],
         found.partitions.map((one) => (one.error
           ? [`${one.topic}/${one.partition}`, h('span', { class: 'bad', title: one.error.message }, words(one.error.code))]
-          : [`${one.topic}/${one.partition}`, count(one.lagRecords), duration(Number(one.lagMillis) / 1000), count(one.position),
-            count(one.logEnd), (members.get(one.owner) ?? '–') + (one.paused ? ' (paused)' : ''), micros(one.changedAtMicros)]))),
+          : [`${one.topic}/${one.partition}`, count(one.lagRecords), duration(Number(one.lagMillis) / 1000), isCommitted(one) ? count(one.position) : '–',
+            count(one.logEnd), (members.get(one.owner) ?? '–') + (one.paused ? ' (paused)' : ''), isCommitted(one) ? micros(one.changedAtMicros) : 'no commit yet']))),
       h('h2', {}, 'Members'),
       table('Members', ['Member', 'Host', '>Partitions', 'Heard'],
         found.members.map((one) => [members.get(one.id), one.host || '–', one.partitions,
@@ -95,10 +97,14 @@ export function group([name], signal) {
     now.refresh();
     return done;
   };
-  /** The one of the two that changes something; what was done last stays beside it. */
+  /** The one of the two that changes something; what was done last stays beside it. null: neither, for Kafka's clients. */
   function offer(paused) {
     if (paused === isPaused) return;
     isPaused = paused;
+    if (paused === null) {
+      actions.replaceChildren();
+      return;
+    }
     const said = [...actions.querySelectorAll('.done')].slice(-1);
     actions.replaceChildren(paused
       ? careful('Resume', 'Resume all that is paused?', change('group.ResumeGroup', 'Resumed.'))

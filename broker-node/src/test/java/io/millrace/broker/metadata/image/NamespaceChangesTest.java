@@ -13,9 +13,9 @@ import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.replica.MetadataRows;
+import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.storage.Family;
 import io.millrace.storage.index.MemoryRows;
@@ -120,10 +120,8 @@ final class NamespaceChangesTest {
         assertThat(Namespace.DEFAULT.qualify("a/b").key()).isEqualTo("a/b");
         assertThat(ACME.qualify("a/b").key()).isEqualTo("acme\0a/b");
         assertThat(QualifiedName.ofKey("acme\0a/b")).isEqualTo(ACME.qualify("a/b"));
-        assertThat(TopicName.groupFault(ACME.qualify("g".repeat(244)))).isNull();
-        assertThat(TopicName.groupFault(ACME.qualify("g".repeat(245))))
-                .hasFieldOrPropertyWithValue(
-                        "message", "A group name has 1 to 244 bytes in UTF-8 and no control characters.");
+        assertThat(GroupName.fitsOldFormats(ACME.qualify("g".repeat(244)))).isTrue();
+        assertThat(GroupName.fitsOldFormats(ACME.qualify("g".repeat(245)))).isFalse();
     }
 
     @Test

@@ -1,7 +1,9 @@
 package io.millrace.kafka.api.group;
 
-import com.google.protobuf.ByteString;
 import io.millrace.kafka.group.state.Snapshot;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
@@ -9,8 +11,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.message.ConsumerProtocolAssignment;
 import org.apache.kafka.common.message.ConsumerProtocolAssignment.TopicPartition;
-import org.apache.kafka.common.message.ConsumerProtocolSubscription;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.jspecify.annotations.Nullable;
 
@@ -20,25 +20,33 @@ final class ConsumerProtocol {
 
     private ConsumerProtocol() {}
 
-    /** Returns the topics that the members read; null: the members are no consumers, or their form is not known. */
-    static @Nullable Set<String> topics(Snapshot group) {
-        Set<String> topics = new HashSet<>();
-        for (Snapshot.Member one : group.members()) {
-            ByteString metadata = one.metadata(group.protocol());
-            if (!group.protocolType().equals(TYPE) || metadata.size() < 2) {
-                return null;
-            }
-            ByteBufferAccessor in = new ByteBufferAccessor(metadata.asReadOnlyByteBuffer());
-            short version = in.readShort();
-            try {
-                topics.addAll(new ConsumerProtocolSubscription(
-                                in, (short) Math.min(version, ConsumerProtocolSubscription.HIGHEST_SUPPORTED_VERSION))
-                        .topics());
-            } catch (RuntimeException e) {
-                return null;
-            }
+    /**
+     * Returns which of some topics the members may read: all of them, if a subscription cannot be parsed. Null: the
+     * members are no consumers.
+     */
+    static @Nullable Set<String> subscribed(Snapshot group, Set<String> topics) {
+        if (!group.members().isEmpty() && !group.protocolType().equals(TYPE)) {
+            return null;
         }
-        return topics;
+        Set<String> subscribed = new HashSet<>();
+        try {
+            for (Snapshot.Member one : group.members()) {
+                // All versions begin with the version and the array of topics.
+                ByteBuffer in = one.metadata(group.protocol()).asReadOnlyByteBuffer();
+                in.getShort();
+                for (int left = in.getInt(); left != 0; left--) {
+                    byte[] name = new byte[in.getShort()];
+                    in.get(name);
+                    String topic = new String(name, StandardCharsets.UTF_8);
+                    if (topics.contains(topic)) {
+                        subscribed.add(topic);
+                    }
+                }
+            }
+        } catch (BufferUnderflowException | NegativeArraySizeException e) {
+            return topics;
+        }
+        return subscribed;
     }
 
     /** Returns an assignment of partitions, by topic, as consumers write it. */

@@ -1,31 +1,53 @@
 package io.millrace.kafka.api.group;
 
+import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.fault.KafkaError;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 
-/** Deletes groups without members, with their positions. */
+/** Deletes groups without members, with their positions. A name that is repeated has one result. */
 record DeleteGroups(KafkaCore core) implements Api.Handler<DeleteGroupsRequestData> {
     @Override
     public CompletableFuture<DeleteGroupsResponseData> answer(DeleteGroupsRequestData request, Call call) {
+        long deadline = core.deadline(0);
         return KafkaCore.run(core.calls(), () -> {
+            List<String> names = request.groupsNames().stream().distinct().toList();
             DeleteGroupsResponseData response = new DeleteGroupsResponseData();
-            long deadline = core.deadline(0);
-            for (String name : request.groupsNames()) {
-                DeletableGroupResult result = new DeletableGroupResult().setGroupId(name);
-                try {
-                    core.core().groups().admin().delete(call.caller(), name, false, deadline);
-                } catch (FaultException e) {
-                    result.setErrorCode(GroupFaults.code(e));
-                }
-                response.results().add(result);
-            }
+            Parallel.each(names, name -> new Result().setGroupId(name).setErrorCode(delete(call, name, deadline)))
+                    .forEach(one -> response.results().add(one.get()));
             return response;
         });
+    }
+
+    private short delete(Call call, String name, long deadline) {
+        if (deadline - core.nanos().getAsLong() <= 0) {
+            return KafkaError.COORDINATOR_NOT_AVAILABLE;
+        }
+        try {
+            core.core().groups().admin().delete(call.caller(), name, false, deadline);
+            return KafkaError.NONE;
+        } catch (FaultException e) {
+            return GroupFaults.isUnknown(e.fault(), name) ? KafkaError.GROUP_ID_NOT_FOUND : GroupFaults.code(e);
+        }
+    }
+
+    /** Kafka's collection needs quadratic time for names with equal hash codes, which a client can choose. */
+    private static final class Result extends DeletableGroupResult {
+        @Override
+        public boolean equals(Object other) {
+            return this == other;
+        }
+
+        @Override
+        public int hashCode() {
+            return System.identityHashCode(this);
+        }
     }
 }

@@ -5,11 +5,13 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.group.GroupLook;
 import io.millrace.broker.group.GroupSummary;
 import io.millrace.broker.group.state.GroupView;
-import io.millrace.error.ErrorCode;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.GroupName;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.message.AuthorizedOperations;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.Coordinator;
 import io.millrace.kafka.group.state.ClassicGroup;
@@ -31,56 +33,75 @@ record DescribeGroups(KafkaCore core, Coordinator groups) implements Api.Handler
 
     @Override
     public CompletableFuture<DescribeGroupsResponseData> answer(DescribeGroupsRequestData request, Call call) {
-        List<CompletableFuture<DescribedGroup>> described = request.groups().stream()
-                .map(name -> groups.view(call.caller(), name)
-                        .thenCompose(view -> view == null
-                                ? KafkaCore.run(core.calls(), () -> nativeGroup(call, name))
-                                : CompletableFuture.completedFuture(classic(call, name, view)))
-                        .exceptionally(failure ->
-                                new DescribedGroup().setGroupId(name).setErrorCode(GroupFaults.code(failure))))
-                .toList();
-        return CompletableFuture.allOf(described.toArray(CompletableFuture<?>[]::new))
-                .thenApply(nothing -> new DescribeGroupsResponseData()
-                        .setGroups(
-                                described.stream().map(CompletableFuture::join).toList()));
+        long deadline = core.deadline(0);
+        return KafkaCore.run(
+                core.calls(),
+                () -> new DescribeGroupsResponseData()
+                        .setGroups(request.groups().stream()
+                                .distinct()
+                                .map(name -> describe(call, name, request.includeAuthorizedOperations(), deadline))
+                                .toList()));
     }
 
+    private DescribedGroup describe(Call call, String name, boolean withOperations, long deadline) {
+        if (deadline - core.nanos().getAsLong() <= 0) {
+            return new DescribedGroup().setGroupId(name).setErrorCode(KafkaError.COORDINATOR_NOT_AVAILABLE);
+        }
+        DescribedGroup group;
+        try {
+            Coordinator.View view =
+                    Waiting.await(groups.view(call.caller(), name), GroupName.resource(name), deadline, core.nanos());
+            group = view == null ? nativeGroup(call, name, deadline) : classic(call, name, view);
+        } catch (FaultException e) {
+            return new DescribedGroup().setGroupId(name).setErrorCode(GroupFaults.code(e));
+        }
+        return withOperations && group.errorCode() == KafkaError.NONE
+                ? group.setAuthorizedOperations(AuthorizedOperations.ofGroup(call.caller(), name))
+                : group;
+    }
+
+    /** During a rebalance the protocol, the subscriptions and the assignments are about to change, and are omitted. */
     private static DescribedGroup classic(Call call, String name, Coordinator.View view) {
         Snapshot snapshot = view.snapshot();
+        boolean isStable = view.state() == ClassicGroup.State.STABLE;
+        List<DescribedGroupMember> members = new ArrayList<>();
+        for (Snapshot.Member one : snapshot.members()) {
+            DescribedGroupMember member = new DescribedGroupMember()
+                    .setMemberId(one.id())
+                    .setGroupInstanceId(one.instance().isEmpty() ? null : one.instance())
+                    .setClientId(one.clientId())
+                    .setClientHost(host(call, name, one.host()));
+            if (isStable) {
+                member.setMemberMetadata(one.metadata(snapshot.protocol()).toByteArray())
+                        .setMemberAssignment(one.assignment().toByteArray());
+            }
+            members.add(member);
+        }
         return new DescribedGroup()
                 .setGroupId(name)
                 .setGroupState(state(view.state()))
                 .setProtocolType(snapshot.protocolType())
-                .setProtocolData(snapshot.protocol())
-                .setMembers(snapshot.members().stream()
-                        .map(one -> new DescribedGroupMember()
-                                .setMemberId(one.id())
-                                .setGroupInstanceId(one.instance().isEmpty() ? null : one.instance())
-                                .setClientId(one.clientId())
-                                .setClientHost(host(call, name, one.host()))
-                                .setMemberMetadata(
-                                        one.metadata(snapshot.protocol()).toByteArray())
-                                .setMemberAssignment(one.assignment().toByteArray()))
-                        .toList());
+                .setProtocolData(isStable ? snapshot.protocol() : "")
+                .setMembers(members);
     }
 
-    private DescribedGroup nativeGroup(Call call, String name) {
+    private DescribedGroup nativeGroup(Call call, String name, long deadline) {
         DescribedGroup result = new DescribedGroup().setGroupId(name);
         GroupLook.Description group;
         try {
-            group = core.core().groups().look().describe(call.caller(), name, core.deadline(0));
+            group = core.core().groups().look().members(call.caller(), name, deadline);
         } catch (FaultException e) {
-            if (e.fault().code() != ErrorCode.UNKNOWN_GROUP) {
+            if (!GroupFaults.isUnknown(e.fault(), name)) {
                 throw e;
             }
             return call.version() < FIRST_WITH_NOT_FOUND
                     ? result.setGroupState("Dead")
                     : result.setGroupState("Dead")
                             .setErrorCode(KafkaError.GROUP_ID_NOT_FOUND)
-                            .setErrorMessage("Group " + name + " not found.");
+                            .setErrorMessage("Group " + GroupFaults.printable(name) + " not found.");
         }
         return result.setGroupState(state(group.summary().state()))
-                .setProtocolType("consumer")
+                .setProtocolType(group.summary().protocolType())
                 .setMembers(members(call, name, group.view()));
     }
 

@@ -2,12 +2,15 @@ package io.millrace.kafka.api.group;
 
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import org.jspecify.annotations.Nullable;
 
 /** Returns Kafka's codes for the faults of groups. */
 final class GroupFaults {
+    private static final int MAX_SHOWN = 249;
+
     private GroupFaults() {}
 
     static short code(Throwable failure) {
@@ -24,9 +27,16 @@ final class GroupFaults {
         return Waiting.faultOf(failure, resource).code();
     }
 
-    /** Replaces the control characters of a text that logs and terminals show. */
+    /** Whether a fault of the core means that there is no such group. Only for Kafka the empty name is a valid one. */
+    static boolean isUnknown(Fault fault, String name) {
+        return fault.code() == ErrorCode.UNKNOWN_GROUP
+                || (name.isEmpty() && fault.code() == ErrorCode.INVALID_GROUP_NAME);
+    }
+
+    /** Replaces the control characters of a text that logs and terminals show, and limits its length. */
     static String printable(String text) {
         return text.codePoints()
+                .limit(MAX_SHOWN)
                 .map(each -> Character.isISOControl(each) ? '?' : each)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                 .toString();

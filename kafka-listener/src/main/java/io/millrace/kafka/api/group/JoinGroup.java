@@ -1,6 +1,7 @@
 package io.millrace.kafka.api.group;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.call.Call;
@@ -13,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
@@ -26,21 +26,18 @@ record JoinGroup(Coordinator groups) implements Api.Handler<JoinGroupRequestData
     private static final int FIRST_WITH_SKIPPED_ASSIGNMENT = 9;
     private static final int SHORTEST_SESSION_MILLIS = 1_000;
     private static final int LONGEST_SESSION_MILLIS = 1_800_000;
-    private static final Pattern INSTANCE = Pattern.compile("[a-zA-Z0-9._-]{0,249}");
 
     @Override
     public CompletableFuture<JoinGroupResponseData> answer(JoinGroupRequestData request, Call call) {
         String instance = GroupFaults.orEmpty(request.groupInstanceId());
-        short error = request.groupId().isEmpty()
-                ? KafkaError.INVALID_GROUP_ID
-                : !INSTANCE.matcher(instance).matches()
-                        ? KafkaError.INVALID_REQUEST
-                        : request.sessionTimeoutMs() < SHORTEST_SESSION_MILLIS
-                                        || request.sessionTimeoutMs() > LONGEST_SESSION_MILLIS
-                                ? KafkaError.INVALID_SESSION_TIMEOUT
-                                : KafkaError.NONE;
-        if (error != KafkaError.NONE) {
-            return CompletableFuture.completedFuture(failed(error, request, call));
+        short version = call.version();
+        String memberId = request.memberId();
+        if (request.groupId().isEmpty()) {
+            return CompletableFuture.completedFuture(failed(KafkaError.INVALID_GROUP_ID, memberId, version));
+        }
+        if (request.sessionTimeoutMs() < SHORTEST_SESSION_MILLIS
+                || request.sessionTimeoutMs() > LONGEST_SESSION_MILLIS) {
+            return CompletableFuture.completedFuture(failed(KafkaError.INVALID_SESSION_TIMEOUT, memberId, version));
         }
         String client = GroupFaults.printable(call.clientId());
         Snapshot.Member member = new Snapshot.Member(
@@ -54,7 +51,7 @@ record JoinGroup(Coordinator groups) implements Api.Handler<JoinGroupRequestData
                         : Math.max(0, request.rebalanceTimeoutMs()),
                 protocols(request),
                 ByteString.EMPTY);
-        String newId = (instance.isEmpty() ? client : instance) + "-" + UUID.randomUUID();
+        String newId = (instance.isEmpty() ? client : GroupFaults.printable(instance)) + "-" + UUID.randomUUID();
         return groups.join(
                         call.login(),
                         request.groupId(),
@@ -71,21 +68,22 @@ record JoinGroup(Coordinator groups) implements Api.Handler<JoinGroupRequestData
                                 GroupFaults.code(failure, "") == ErrorCode.GROUP_HAS_MEMBERS
                                         ? KafkaError.INCONSISTENT_GROUP_PROTOCOL
                                         : GroupFaults.code(failure),
-                                request,
-                                call));
+                                memberId,
+                                version));
     }
 
     private static List<Snapshot.Protocol> protocols(JoinGroupRequestData request) {
         List<Snapshot.Protocol> protocols = new ArrayList<>();
         request.protocols()
-                .forEach(one -> protocols.add(new Snapshot.Protocol(one.name(), ByteString.copyFrom(one.metadata()))));
+                .forEach(one -> protocols.add(
+                        new Snapshot.Protocol(one.name(), UnsafeByteOperations.unsafeWrap(one.metadata()))));
         return protocols;
     }
 
-    private static JoinGroupResponseData failed(short error, JoinGroupRequestData request, Call call) {
+    private static JoinGroupResponseData failed(short error, String memberId, short version) {
         JoinGroupResponseData response =
-                new JoinGroupResponseData().setErrorCode(error).setMemberId(request.memberId());
-        return call.version() < FIRST_WITH_PROTOCOL_TYPE ? response.setProtocolName("") : response;
+                new JoinGroupResponseData().setErrorCode(error).setMemberId(memberId);
+        return response.setProtocolName(version < FIRST_WITH_PROTOCOL_TYPE ? "" : null);
     }
 
     private static JoinGroupResponseData response(Action.Joined joined, Call call) {

@@ -5,43 +5,57 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.state.ClassicGroup;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 
 /** Lists the groups that this broker coordinates, those of the native protocol too. */
 record ListGroups(KafkaCore core, Coordinator groups) implements Api.Handler<ListGroupsRequestData> {
-    private static final String CLASSIC = "Classic";
+    private static final String CLASSIC = "classic";
 
     @Override
     public CompletableFuture<ListGroupsResponseData> answer(ListGroupsRequestData request, Call call) {
-        return groups.views(call.caller())
-                .thenCompose(views -> KafkaCore.run(
-                        core.calls(),
-                        () -> new ListGroupsResponseData()
-                                .setGroups(core.core().groups().look().ledHere(call.caller(), core.deadline(0)).stream()
-                                        .map(group -> listed(group, views))
-                                        .filter(group -> matches(request.statesFilter(), group.groupState())
-                                                && matches(request.typesFilter(), group.groupType()))
-                                        .toList())))
+        return groups.states(call.caller())
+                .thenCompose(states -> KafkaCore.run(core.calls(), () -> list(request, call, states)))
                 .exceptionally(failure -> new ListGroupsResponseData().setErrorCode(GroupFaults.code(failure)));
     }
 
-    private static ListedGroup listed(GroupSummary group, Map<String, Coordinator.View> views) {
-        Coordinator.View view = views.get(group.name());
+    private ListGroupsResponseData list(
+            ListGroupsRequestData request, Call call, Map<String, ClassicGroup.State> states) {
+        if (!filter(request.typesFilter()).test(CLASSIC)) {
+            return new ListGroupsResponseData();
+        }
+        Predicate<String> isWanted = filter(request.statesFilter());
+        return new ListGroupsResponseData()
+                .setGroups(core.core().groups().look().ledHere(call.caller(), core.deadline(0)).stream()
+                        .map(group -> listed(group, states))
+                        .filter(group -> isWanted.test(group.groupState()))
+                        .toList());
+    }
+
+    private static ListedGroup listed(GroupSummary group, Map<String, ClassicGroup.State> states) {
+        ClassicGroup.State state = group.isClassic() ? states.get(group.name()) : null;
         return new ListedGroup()
                 .setGroupId(group.name())
-                .setProtocolType(view == null ? "consumer" : view.snapshot().protocolType())
-                .setGroupState(view == null ? DescribeGroups.state(group.state()) : DescribeGroups.state(view.state()))
+                .setProtocolType(group.protocolType())
+                .setGroupState(state == null ? DescribeGroups.state(group.state()) : DescribeGroups.state(state))
                 .setGroupType(CLASSIC);
     }
 
-    private static boolean matches(List<String> filter, String value) {
-        return filter.isEmpty()
-                || filter.stream().anyMatch(one -> one.toLowerCase(Locale.ROOT).equals(value.toLowerCase(Locale.ROOT)));
+    private static Predicate<String> filter(List<String> values) {
+        Set<String> wanted = values.stream().map(ListGroups::normalized).collect(Collectors.toSet());
+        return value -> wanted.isEmpty() || wanted.contains(normalized(value));
+    }
+
+    private static String normalized(String value) {
+        return value.trim().toLowerCase(Locale.ROOT);
     }
 }

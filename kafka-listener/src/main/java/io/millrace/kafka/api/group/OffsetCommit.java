@@ -20,49 +20,77 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Stores positions of a group. Its members commit, or programs that are no members while the group has none. A negative
- * offset deletes the position: kafkajs commits one to return to its reset policy.
+ * Stores positions of a group. Its members commit, or programs that are no members while the group has none. See
+ * {@link Offsets} for negative offsets.
  */
 record OffsetCommit(KafkaCore core, Coordinator groups) implements Api.Handler<OffsetCommitRequestData> {
+    private static final int FIRST_WITH_NOT_FOUND = 9;
+
     @Override
     public CompletableFuture<OffsetCommitResponseData> answer(OffsetCommitRequestData request, Call call) {
+        boolean mayCommit = call.caller().mayOrReport(Operation.READ, Resource.group(request.groupId()));
         OffsetCommitResponseData response = new OffsetCommitResponseData();
         List<OffsetCommitResponsePartition> accepted = new ArrayList<>();
         Map<Integer, List<StoredPosition>> byShard = new HashMap<>();
-        request.topics().forEach(wanted -> {
+        for (OffsetCommitRequestTopic wanted : request.topics()) {
             OffsetCommitResponseTopic answer = new OffsetCommitResponseTopic().setName(wanted.name());
             response.topics().add(answer);
+            short refusal = !mayCommit
+                    ? KafkaError.GROUP_AUTHORIZATION_FAILED
+                    : call.caller().mayOrReport(Operation.READ, Resource.topic(wanted.name()))
+                            ? KafkaError.NONE
+                            : KafkaError.TOPIC_AUTHORIZATION_FAILED;
             Topic topic = core.topic(call, wanted.name());
             for (OffsetCommitRequestPartition one : wanted.partitions()) {
-                OffsetCommitResponsePartition result =
-                        new OffsetCommitResponsePartition().setPartitionIndex(one.partitionIndex());
+                short error = refusal != KafkaError.NONE ? refusal : add(topic, one, byShard);
+                OffsetCommitResponsePartition result = new OffsetCommitResponsePartition()
+                        .setPartitionIndex(one.partitionIndex())
+                        .setErrorCode(error);
                 answer.partitions().add(result);
-                String metadata = GroupFaults.orEmpty(one.committedMetadata());
-                if (!call.caller().may(Operation.READ, Resource.topic(wanted.name()))) {
-                    result.setErrorCode(KafkaError.TOPIC_AUTHORIZATION_FAILED);
-                } else if (topic == null
-                        || one.partitionIndex() < 0
-                        || one.partitionIndex() >= topic.partitions().size()) {
-                    result.setErrorCode(KafkaError.UNKNOWN_TOPIC_OR_PARTITION);
-                } else if (metadata.getBytes(StandardCharsets.UTF_8).length > Position.MAX_METADATA_BYTES) {
-                    result.setErrorCode(KafkaError.OFFSET_METADATA_TOO_LARGE);
-                } else {
+                if (error == KafkaError.NONE) {
                     accepted.add(result);
-                    byShard.computeIfAbsent(
-                                    topic.partitions().get(one.partitionIndex()).shard(), shard -> new ArrayList<>())
-                            .add(new StoredPosition(
-                                    new PartitionId(topic.id(), one.partitionIndex()),
-                                    one.committedOffset(),
-                                    one.committedLeaderEpoch(),
-                                    metadata));
                 }
             }
+        }
+        if (accepted.isEmpty()) {
+            return CompletableFuture.completedFuture(response);
+        }
+        return commit(request, call, byShard).thenApply(error -> {
+            accepted.forEach(one -> one.setErrorCode(error));
+            return response;
         });
+    }
+
+    /** Adds the position of a partition to those of its shard, or returns why it is refused. */
+    private short add(
+            @Nullable Topic topic, OffsetCommitRequestPartition one, Map<Integer, List<StoredPosition>> byShard) {
+        int number = one.partitionIndex();
+        if (topic == null || number < 0 || number >= topic.partitions().size()) {
+            return KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
+        }
+        String metadata = GroupFaults.orEmpty(one.committedMetadata());
+        if (metadata.getBytes(StandardCharsets.UTF_8).length > Position.MAX_METADATA_BYTES) {
+            return KafkaError.OFFSET_METADATA_TOO_LARGE;
+        }
+        byShard.computeIfAbsent(topic.partitions().get(number).shard(), shard -> new ArrayList<>())
+                .add(Offsets.position(
+                        new PartitionId(topic.id(), number),
+                        one.committedOffset(),
+                        one.committedLeaderEpoch(),
+                        metadata,
+                        core.image()));
+        return KafkaError.NONE;
+    }
+
+    private CompletableFuture<Short> commit(
+            OffsetCommitRequestData request, Call call, Map<Integer, List<StoredPosition>> byShard) {
         return groups.commit(
                         call.caller(),
                         request.groupId(),
@@ -73,9 +101,8 @@ record OffsetCommit(KafkaCore core, Coordinator groups) implements Api.Handler<O
                 .exceptionally(failure -> GroupFaults.code(failure, "") == ErrorCode.GROUP_HAS_MEMBERS
                         ? KafkaError.UNKNOWN_MEMBER_ID
                         : GroupFaults.ofCommit(failure))
-                .thenApply(error -> {
-                    accepted.forEach(one -> one.setErrorCode(error));
-                    return response;
-                });
+                .thenApply(error -> error == KafkaError.GROUP_ID_NOT_FOUND && call.version() < FIRST_WITH_NOT_FOUND
+                        ? KafkaError.ILLEGAL_GENERATION
+                        : error);
     }
 }

@@ -3,7 +3,9 @@ package io.millrace.kafka.api.group;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.error.FaultException;
+import io.millrace.broker.name.GroupName;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
@@ -11,7 +13,10 @@ import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.Coordinator;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -24,54 +29,84 @@ import org.jspecify.annotations.Nullable;
 record OffsetDelete(KafkaCore core, Coordinator groups) implements Api.Handler<OffsetDeleteRequestData> {
     @Override
     public CompletableFuture<OffsetDeleteResponseData> answer(OffsetDeleteRequestData request, Call call) {
-        if (!call.caller().may(Operation.DELETE, Resource.group(request.groupId()))) {
-            return CompletableFuture.completedFuture(
-                    new OffsetDeleteResponseData().setErrorCode(KafkaError.GROUP_AUTHORIZATION_FAILED));
-        }
-        return groups.view(call.caller(), request.groupId())
-                .thenCompose(view -> KafkaCore.run(core.calls(), () -> delete(request, call, view)))
+        return KafkaCore.run(
+                        core.calls(), () -> call.caller().change(Operation.DELETE, Resource.group(request.groupId())))
+                .thenCompose(change -> change.with("delete offsets")
+                        .start(() -> groups.view(call.caller(), request.groupId())
+                                .thenCompose(view -> KafkaCore.run(core.calls(), () -> delete(request, call, view)))))
                 .exceptionally(failure -> new OffsetDeleteResponseData().setErrorCode(GroupFaults.code(failure)));
     }
 
     private OffsetDeleteResponseData delete(
             OffsetDeleteRequestData request, Call call, Coordinator.@Nullable View view) {
-        if (view == null) {
-            return new OffsetDeleteResponseData().setErrorCode(KafkaError.GROUP_ID_NOT_FOUND);
+        String resource = GroupName.resource(request.groupId());
+        if (request.groupId().isEmpty()) {
+            throw GroupName.invalid(call.caller().qualify("")).asException();
         }
-        Set<String> read = ConsumerProtocol.topics(view.snapshot());
-        if (read == null) {
-            return new OffsetDeleteResponseData().setErrorCode(KafkaError.NON_EMPTY_GROUP);
+        if (view == null) {
+            throw Fault.of(ErrorCode.UNKNOWN_GROUP, resource, "There is no such group.")
+                    .asException();
+        }
+        Map<String, Set<Integer>> wanted = new LinkedHashMap<>();
+        request.topics().forEach(topic -> {
+            Set<Integer> numbers = wanted.computeIfAbsent(topic.name(), name -> new LinkedHashSet<>());
+            topic.partitions().forEach(one -> numbers.add(one.partitionIndex()));
+        });
+        Set<String> subscribed = ConsumerProtocol.subscribed(view.snapshot(), wanted.keySet());
+        if (subscribed == null) {
+            throw Fault.of(ErrorCode.GROUP_HAS_MEMBERS, resource, "The group has members that are no consumers.")
+                    .asException();
         }
         List<PartitionId> dropped = new ArrayList<>();
-        List<OffsetDeleteResponsePartition> accepted = new ArrayList<>();
         OffsetDeleteResponseData response = new OffsetDeleteResponseData();
-        request.topics().forEach(wanted -> {
-            Topic topic = core.topic(call, wanted.name());
-            OffsetDeleteResponseTopic answer = new OffsetDeleteResponseTopic().setName(wanted.name());
-            wanted.partitions().forEach(one -> {
-                OffsetDeleteResponsePartition result =
-                        new OffsetDeleteResponsePartition().setPartitionIndex(one.partitionIndex());
+        wanted.forEach((name, numbers) -> {
+            boolean mayRead = call.caller().mayOrReport(Operation.READ, Resource.topic(name));
+            Topic topic = core.topic(call, name);
+            OffsetDeleteResponseTopic answer = new TopicResult().setName(name);
+            for (int number : numbers) {
+                OffsetDeleteResponsePartition result = new PartitionResult().setPartitionIndex(number);
                 answer.partitions().add(result);
-                if (!call.caller().may(Operation.READ, Resource.topic(wanted.name()))) {
+                if (!mayRead) {
                     result.setErrorCode(KafkaError.TOPIC_AUTHORIZATION_FAILED);
                 } else if (topic == null
-                        || one.partitionIndex() < 0
-                        || one.partitionIndex() >= topic.partitions().size()) {
+                        || number < 0
+                        || number >= topic.partitions().size()) {
                     result.setErrorCode(KafkaError.UNKNOWN_TOPIC_OR_PARTITION);
-                } else if (read.contains(wanted.name())) {
+                } else if (subscribed.contains(name)) {
                     result.setErrorCode(KafkaError.GROUP_SUBSCRIBED_TO_TOPIC);
                 } else {
-                    accepted.add(result);
-                    dropped.add(new PartitionId(topic.id(), one.partitionIndex()));
+                    dropped.add(new PartitionId(topic.id(), number));
                 }
-            });
+            }
             response.topics().add(answer);
         });
-        try {
-            core.core().groups().classic().drop(view.group(), dropped, core.deadline(0));
-        } catch (FaultException e) {
-            accepted.forEach(one -> one.setErrorCode(GroupFaults.ofCommit(e)));
-        }
+        core.core().groups().classic().drop(view.group(), dropped, core.deadline(0));
         return response;
+    }
+
+    /** Kafka's collections need quadratic time for keys with equal hash codes, which a client can choose. */
+    private static final class TopicResult extends OffsetDeleteResponseTopic {
+        @Override
+        public boolean equals(Object other) {
+            return this == other;
+        }
+
+        @Override
+        public int hashCode() {
+            return System.identityHashCode(this);
+        }
+    }
+
+    /** See {@link TopicResult}. */
+    private static final class PartitionResult extends OffsetDeleteResponsePartition {
+        @Override
+        public boolean equals(Object other) {
+            return this == other;
+        }
+
+        @Override
+        public int hashCode() {
+            return System.identityHashCode(this);
+        }
     }
 }

@@ -15,13 +15,18 @@ import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
@@ -37,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData> {
     private static final int FIRST_WITH_ERROR = 2;
     private static final int FIRST_WITH_MANY_GROUPS = 8;
+    private static final int PARTITION_BYTES = 64;
 
     @Override
     public CompletableFuture<OffsetFetchResponseData> answer(OffsetFetchRequestData request, Call call) {
@@ -47,12 +53,25 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
 
     private OffsetFetchResponseData many(Call call, OffsetFetchRequestData request) {
         OffsetFetchResponseData response = new OffsetFetchResponseData();
-        request.groups().forEach(wanted -> {
-            Map<String, List<Integer>> topics = wanted.topics() == null ? null : new TreeMap<>();
-            if (topics != null) {
-                wanted.topics().forEach(topic -> topics.put(topic.name(), topic.partitionIndexes()));
+        Set<String> answered = new HashSet<>();
+        long deadline = core.deadline(0);
+        long bytes = 0;
+        for (OffsetFetchRequestGroup wanted : request.groups()) {
+            if (!answered.add(wanted.groupId())) {
+                continue;
             }
-            Found found = find(call, wanted.groupId(), topics);
+            Map<String, List<Integer>> topics = wanted.topics() == null
+                    ? null
+                    : distinct(
+                            wanted.topics(),
+                            OffsetFetchRequestTopics::name,
+                            OffsetFetchRequestTopics::partitionIndexes);
+            // Clients ask again for the groups that do not fit.
+            Found found =
+                    bytes < core.maxResponseBytes() && deadline - core.nanos().getAsLong() > 0
+                            ? find(call, wanted.groupId(), topics, deadline)
+                            : new Found(KafkaError.COORDINATOR_LOAD_IN_PROGRESS, Map.of());
+            bytes += found.heapBytes();
             OffsetFetchResponseGroup group =
                     new OffsetFetchResponseGroup().setGroupId(wanted.groupId()).setErrorCode(found.error());
             found.topics()
@@ -61,16 +80,15 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
                                     .setName(name)
                                     .setPartitions(new ArrayList<>(partitions))));
             response.groups().add(group);
-        });
+        }
         return response;
     }
 
     private OffsetFetchResponseData one(Call call, OffsetFetchRequestData request) {
-        Map<String, List<Integer>> topics = request.topics() == null ? null : new TreeMap<>();
-        if (topics != null) {
-            request.topics().forEach(topic -> topics.put(topic.name(), topic.partitionIndexes()));
-        }
-        Found found = find(call, request.groupId(), topics);
+        Map<String, List<Integer>> topics = request.topics() == null
+                ? null
+                : distinct(request.topics(), OffsetFetchRequestTopic::name, OffsetFetchRequestTopic::partitionIndexes);
+        Found found = find(call, request.groupId(), topics, core.deadline(0));
         OffsetFetchResponseData response = new OffsetFetchResponseData();
         if (call.version() >= FIRST_WITH_ERROR) {
             response.setErrorCode(found.error());
@@ -100,12 +118,30 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
         return response;
     }
 
-    private record Found(short error, Map<String, List<OffsetFetchResponsePartitions>> topics) {}
+    private record Found(short error, Map<String, List<OffsetFetchResponsePartitions>> topics) {
+        long heapBytes() {
+            return topics.values().stream()
+                    .flatMap(List::stream)
+                    .mapToLong(one -> PARTITION_BYTES + one.metadata().length())
+                    .sum();
+        }
+    }
+
+    /** Returns each requested partition once, by topic. Its answer can be a thousand times as large as its number. */
+    private static <T> Map<String, List<Integer>> distinct(
+            List<T> topics, Function<T, String> name, Function<T, List<Integer>> numbers) {
+        Map<String, Set<Integer>> merged = new HashMap<>();
+        topics.forEach(one -> merged.computeIfAbsent(name.apply(one), key -> new LinkedHashSet<>())
+                .addAll(numbers.apply(one)));
+        Map<String, List<Integer>> distinct = new TreeMap<>();
+        merged.forEach((key, some) -> distinct.put(key, List.copyOf(some)));
+        return distinct;
+    }
 
     /** @param wanted numbers of partitions by topic; null: all with a committed position */
-    private Found find(Call call, String group, @Nullable Map<String, List<Integer>> wanted) {
+    private Found find(Call call, String group, @Nullable Map<String, List<Integer>> wanted, long deadline) {
         try {
-            long deadline = core.deadline(0);
+            core.core().groups().classic().check(call.caller(), Operation.DESCRIBE, group);
             ClusterImage image = image(call, group, wanted);
             Map<PartitionId, PositionStanding> known = new HashMap<>();
             core.core()
@@ -174,7 +210,7 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
             Map<PartitionId, PositionStanding> known) {
         Map<String, List<OffsetFetchResponsePartitions>> topics = new TreeMap<>();
         wanted.forEach((name, numbers) -> {
-            if (!isVisible(call, name)) {
+            if (!call.caller().mayOrReport(Operation.DESCRIBE, Resource.topic(name))) {
                 topics.put(
                         name,
                         numbers.stream()
@@ -202,8 +238,8 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
                 new OffsetFetchResponsePartitions().setPartitionIndex(number).setMetadata("");
         return position == null || !position.commit().isCommitted()
                 ? answer.setCommittedOffset(-1)
-                : answer.setCommittedOffset(position.position())
-                        .setCommittedLeaderEpoch(position.commit().leaderEpoch())
+                : answer.setCommittedOffset(Offsets.offset(position))
+                        .setCommittedLeaderEpoch(Offsets.leaderEpoch(position))
                         .setMetadata(position.commit().metadata());
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.kafka.api.group;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
@@ -16,9 +17,10 @@ record SyncGroup(Coordinator groups) implements Api.Handler<SyncGroupRequestData
     @Override
     public CompletableFuture<SyncGroupResponseData> answer(SyncGroupRequestData request, Call call) {
         Map<String, ByteString> assignments = new HashMap<>();
-        request.assignments().forEach(one -> assignments.put(one.memberId(), ByteString.copyFrom(one.assignment())));
+        request.assignments()
+                .forEach(one -> assignments.put(one.memberId(), UnsafeByteOperations.unsafeWrap(one.assignment())));
         return groups.sync(
-                        call.caller(),
+                        call.login(),
                         request.groupId(),
                         request.memberId(),
                         GroupFaults.orEmpty(request.groupInstanceId()),

@@ -27,7 +27,7 @@ public sealed interface Action {
             members = List.copyOf(members);
         }
 
-        static Joined failed(long request, short error, String memberId) {
+        public static Joined failed(long request, short error, String memberId) {
             return new Joined(request, error, -1, "", "", "", memberId, List.of(), false);
         }
     }

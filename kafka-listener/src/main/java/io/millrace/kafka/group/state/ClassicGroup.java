@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each method is an event and returns what has to be done. Not thread safe.
  */
 public final class ClassicGroup {
+    /** The heap for the id of a client that has not joined yet. */
+    private static final int PROMISE_BYTES = 512;
+
     private final Limits limits;
     private final Roster members = new Roster();
 
@@ -109,6 +112,33 @@ public final class ClassicGroup {
         return members.isEmpty() && promised.isEmpty() && state == State.EMPTY;
     }
 
+    /** Returns an estimate of the heap that the members occupy, and the ids of those that are expected. */
+    public long heapBytes() {
+        return members.heapBytes() + (long) promised.size() * PROMISE_BYTES + 2L * protocolType.length();
+    }
+
+    /** Returns by how many bytes a join would increase {@link #heapBytes}. */
+    public long growth(Join join) {
+        if (joinError(join) != NONE) {
+            return 0;
+        }
+        Seat known = seat(join.member());
+        if (known != null) {
+            return join.member()
+                            .withId(known.facts.id())
+                            .withAssignment(known.facts.assignment())
+                            .heapBytes()
+                    - known.facts.heapBytes();
+        }
+        return (needsId(join) ? PROMISE_BYTES : join.member().heapBytes())
+                + (members.isEmpty() ? 2L * join.protocolType().length() : 0);
+    }
+
+    /** Returns by how many bytes the assignments in a sync of a member would increase {@link #heapBytes}. */
+    public long growth(String id, Map<String, ByteString> assignments) {
+        return state == State.COMPLETING && id.equals(leader) ? members.growth(assignments) : 0;
+    }
+
     /** Returns when {@link #tick} has to be called. */
     public long wakeAt() {
         long next = deadline;
@@ -137,8 +167,8 @@ public final class ClassicGroup {
         if (members.isEmpty()) {
             protocolType = join.protocolType();
         }
-        Seat known = facts.id().isEmpty() ? members.instance(facts.instance()) : members.get(facts.id());
-        if (known == null && facts.id().isEmpty() && facts.instance().isEmpty() && join.mustKnowId()) {
+        Seat known = seat(facts);
+        if (needsId(join)) {
             promised.put(join.newId(), now + TimeUnit.MILLISECONDS.toNanos(facts.sessionMillis()));
             actions.add(Action.Joined.failed(join.request(), MEMBER_ID_REQUIRED, join.newId()));
         } else if (known == null) {
@@ -156,9 +186,19 @@ public final class ClassicGroup {
         return done();
     }
 
-    private short joinError(Join join) {
+    private @Nullable Seat seat(Snapshot.Member facts) {
+        return facts.id().isEmpty() ? members.instance(facts.instance()) : members.get(facts.id());
+    }
+
+    private static boolean needsId(Join join) {
+        return join.member().id().isEmpty() && join.member().instance().isEmpty() && join.mustKnowId();
+    }
+
+    /** Returns why a join is refused; 0: it is not. */
+    public short joinError(Join join) {
         Snapshot.Member facts = join.member();
-        if (!facts.id().isEmpty() && !promised.containsKey(facts.id())) {
+        if (!facts.id().isEmpty()
+                && !(promised.containsKey(facts.id()) && facts.instance().isEmpty())) {
             short error = memberError(facts.id(), facts.instance());
             if (error != NONE) {
                 return error;
@@ -169,6 +209,9 @@ public final class ClassicGroup {
         }
         if (!members.isEmpty() && (!join.protocolType().equals(protocolType) || !members.accepts(facts.protocols()))) {
             return INCONSISTENT_GROUP_PROTOCOL;
+        }
+        if (facts.heapBytes() > Snapshot.MAX_BYTES) {
+            return GROUP_MAX_SIZE_REACHED;
         }
         boolean isNew = members.get(facts.id()) == null && members.instance(facts.instance()) == null;
         return isNew && members.size() + (promised.containsKey(facts.id()) ? 0 : promised.size()) >= limits.maxMembers()
@@ -194,7 +237,7 @@ public final class ClassicGroup {
         boolean isChanged = !known.facts.protocols().equals(join.member().protocols());
         boolean mayStay = state == State.COMPLETING
                 || (state == State.STABLE && !known.facts.id().equals(leader));
-        known.facts = join.member().withAssignment(known.facts.assignment());
+        members.update(known, join.member().withAssignment(known.facts.assignment()));
         known.heard(now);
         if (mayStay && !isChanged) {
             actions.add(joined(known, join.request())); // the previous response was lost
@@ -209,9 +252,7 @@ public final class ClassicGroup {
         fence(known);
         String before = known.facts.id();
         boolean isLeader = before.equals(leader);
-        ByteString assignment = known.facts.assignment();
-        members.rename(known, join.newId());
-        known.facts = join.member().withId(join.newId()).withAssignment(assignment);
+        members.update(known, join.member().withId(join.newId()).withAssignment(known.facts.assignment()));
         known.heard(now);
         if (isLeader) {
             leader = join.newId();
@@ -304,7 +345,7 @@ public final class ClassicGroup {
         boolean isComplete = initialEnd == 0
                 && promised.isEmpty()
                 && members.all().stream().allMatch(one -> one.join != Roster.NONE);
-        if (!isOver && !isComplete) {
+        if (!isOver && !isComplete && !members.isEmpty()) {
             return;
         }
         for (Seat one : members.all()) {
@@ -459,11 +500,11 @@ public final class ClassicGroup {
      * Checks a commit of positions, and returns its error. While members join, they commit what they are about to give
      * up.
      *
-     * @param ofGeneration negative, with an empty id: the client is no member
+     * @param ofGeneration negative: the client is no member, and may commit only while the group has none
      */
     public short commit(String id, String instance, int ofGeneration, long now) {
-        if (ofGeneration < 0 && id.isEmpty() && instance.isEmpty()) {
-            return members.isEmpty() ? NONE : UNKNOWN_MEMBER_ID;
+        if (ofGeneration < 0 && members.isEmpty()) {
+            return NONE;
         }
         short error = currentError(id, instance, ofGeneration);
         Seat seat = members.get(id);
@@ -503,6 +544,25 @@ public final class ClassicGroup {
         if (state == State.EMPTY) {
             generation = Math.max(generation, floor);
         }
+    }
+
+    /**
+     * Ends the generation at once, because an operator has reset positions under an owner epoch. An ordinary rebalance
+     * would let the members commit, or keep reading, at their own offsets.
+     */
+    public List<Action> reset(int epoch, long now) {
+        raise(epoch);
+        if (!members.isEmpty()) {
+            generation = Math.max(generation + 1, floor);
+            for (Seat one : members.all()) {
+                if (one.isWaiting() && !one.facts.assignment().isEmpty()) {
+                    remove(one, now); // it would not notice the generation
+                }
+            }
+            rebalance(now);
+            advance(now);
+        }
+        return done();
     }
 
     /** Removes members whose sessions have expired, and continues a rebalance whose time is over. */

@@ -2,6 +2,7 @@ package io.millrace.kafka.group.state;
 
 import com.google.protobuf.ByteString;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,9 +15,16 @@ final class Roster {
     static final long NONE = -1;
 
     private final Map<String, Seat> seats = new LinkedHashMap<>();
+    private final Map<String, Seat> instances = new HashMap<>();
+
+    /** The number of members that support each protocol. */
+    private final Map<String, Integer> supporters = new HashMap<>();
+
+    private long heapBytes;
 
     /** A member with the state that only its coordinator knows. */
     static final class Seat {
+        /** Changed only by {@link Roster}. */
         Snapshot.Member facts;
 
         /** When the session expires, unless the member is heard before. */
@@ -69,30 +77,51 @@ final class Roster {
     /** Returns a static member; null: the name is free. */
     @Nullable
     Seat instance(String instance) {
-        for (Seat one : seats.values()) {
-            if (!instance.isEmpty() && one.facts.instance().equals(instance)) {
-                return one;
-            }
-        }
-        return null;
+        return instances.get(instance);
+    }
+
+    long heapBytes() {
+        return heapBytes;
     }
 
     Seat add(Snapshot.Member facts, long now) {
         Seat seat = new Seat(facts);
         seat.heard(now);
         seats.put(facts.id(), seat);
+        index(seat);
         return seat;
     }
 
     void remove(Seat seat) {
         seats.remove(seat.facts.id());
+        unindex(seat);
     }
 
-    /** Gives a member a new id. */
-    void rename(Seat seat, String id) {
-        seats.remove(seat.facts.id());
-        seat.facts = seat.facts.withId(id);
-        seats.put(id, seat);
+    /** Replaces the properties of a member. With a new id it becomes the last member. */
+    void update(Seat seat, Snapshot.Member facts) {
+        if (!facts.id().equals(seat.facts.id())) {
+            seats.remove(seat.facts.id());
+            seats.put(facts.id(), seat);
+        }
+        unindex(seat);
+        seat.facts = facts;
+        index(seat);
+    }
+
+    private void index(Seat seat) {
+        if (!seat.facts.instance().isEmpty()) {
+            instances.put(seat.facts.instance(), seat);
+        }
+        seat.facts.protocolNames().forEach(name -> supporters.merge(name, 1, Integer::sum));
+        heapBytes += seat.facts.heapBytes();
+    }
+
+    private void unindex(Seat seat) {
+        instances.remove(seat.facts.instance(), seat);
+        seat.facts
+                .protocolNames()
+                .forEach(name -> supporters.computeIfPresent(name, (key, count) -> count == 1 ? null : count - 1));
+        heapBytes -= seat.facts.heapBytes();
     }
 
     /** Returns the longest rebalance timeout of the members. */
@@ -109,7 +138,7 @@ final class Roster {
     }
 
     private boolean isCommon(String protocol) {
-        return seats.values().stream().allMatch(one -> one.facts.supports(protocol));
+        return supporters.getOrDefault(protocol, 0) == seats.size();
     }
 
     /** Returns the common protocol with the most votes. Each member votes for the first one that it prefers. */
@@ -136,8 +165,18 @@ final class Roster {
     }
 
     void assign(Map<String, ByteString> assignments) {
-        seats.values()
-                .forEach(one -> one.facts =
-                        one.facts.withAssignment(assignments.getOrDefault(one.facts.id(), ByteString.EMPTY)));
+        for (Seat one : seats.values()) {
+            update(one, one.facts.withAssignment(assignments.getOrDefault(one.facts.id(), ByteString.EMPTY)));
+        }
+    }
+
+    /** Returns by how many bytes {@link #assign} would increase {@link #heapBytes}. */
+    long growth(Map<String, ByteString> assignments) {
+        return seats.values().stream()
+                .mapToLong(one -> assignments
+                                .getOrDefault(one.facts.id(), ByteString.EMPTY)
+                                .size()
+                        - one.facts.assignment().size())
+                .sum();
     }
 }

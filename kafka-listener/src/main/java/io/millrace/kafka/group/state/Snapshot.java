@@ -2,15 +2,19 @@ package io.millrace.kafka.group.state;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The replicated state of a group. The next coordinator resumes from it, and no member has to join again.
  *
- * @param protocolType such as {@code consumer}; empty: the group has no members
+ * @param protocolType such as {@code consumer}; empty: the group never had members
  * @param protocol name of the chosen protocol; empty: the group has no members
  * @param leader id of the member that assigns the partitions; empty: the group has no members
  */
 public record Snapshot(int generation, String protocolType, String protocol, String leader, List<Member> members) {
+    /** Maximum size of the stored form. */
+    public static final int MAX_BYTES = 8 << 20;
+
     public Snapshot {
         members = List.copyOf(members);
     }
@@ -58,8 +62,18 @@ public record Snapshot(int generation, String protocolType, String protocol, Str
             return ByteString.EMPTY;
         }
 
-        boolean supports(String protocol) {
-            return protocols.stream().anyMatch(one -> one.name().equals(protocol));
+        /** Returns an estimate of the heap that the member occupies. */
+        public long heapBytes() {
+            long texts = (long) id.length() + instance.length() + clientId.length() + host.length();
+            long bytes = 512 + 2 * texts + assignment.size();
+            for (Protocol one : protocols) {
+                bytes += 192 + 2L * one.name().length() + one.metadata().size();
+            }
+            return bytes;
+        }
+
+        Stream<String> protocolNames() {
+            return protocols.stream().map(Protocol::name).distinct();
         }
     }
 

@@ -42,10 +42,10 @@ final class GroupCommands {
 
     static CommandResult create(CreateGroup command, Rows rows) {
         int nameBytes = RowBytes.utf8(command.name()).length;
-        if (nameBytes == 0 || nameBytes > GroupRow.MAX_NAME_BYTES) {
+        if (nameBytes > GroupRow.MAX_NAME_BYTES) {
             return new Refused(
                     ErrorCode.INVALID_GROUP_NAME,
-                    "a group's name has 1 to " + GroupRow.MAX_NAME_BYTES + " bytes, not " + nameBytes,
+                    "a group's name has at most " + GroupRow.MAX_NAME_BYTES + " bytes, not " + nameBytes,
                     null);
         }
         Group named = GroupRow.find(rows, command.name());

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupRow {
     /** Maximum length of a name in UTF-8. */
-    public static final int MAX_NAME_BYTES = 249;
+    public static final int MAX_NAME_BYTES = 0xffff;
+
+    /** Maximum length of a name in formats 1 and 2, in which a name is not empty either. */
+    public static final int SHORT_NAME_BYTES = 249;
 
     private static final byte VERSION = 2;
     private static final byte BY_ID = 'G';

@@ -1,0 +1,94 @@
+package io.millrace.broker.group;
+
+import com.google.common.collect.MapMaker;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the heap that the members of all groups occupy at this broker. Members outlive their requests and connections,
+ * so a client that would exceed the limit is refused and does not wait. The last quarter is a reserve of which each
+ * connection gets only a little. So a client that fills the rest does not lock out ordinary members. Thread safe.
+ */
+public final class GroupMemory {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupMemory.class);
+
+    private static final long MIN_BYTES = 16 << 20;
+    private static final long RESERVE_BYTES_PER_CONNECTION = 16 << 10;
+    private static final long WARN_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final long maxBytes;
+    private final LongSupplier nanos;
+    private final Object lock = new Object();
+
+    /** The bytes that each connection has taken from the reserve since the reserve was last unused. */
+    @GuardedBy("lock")
+    private final Map<Object, Long> reserved = new MapMaker().weakKeys().makeMap();
+
+    @GuardedBy("lock")
+    private long usedBytes;
+
+    @GuardedBy("lock")
+    private long warnedAt;
+
+    /** The memory of one group. Owned by the thread of that group. */
+    public final class Account {
+        private long bytes;
+
+        private Account() {}
+
+        /** Sets the size of the group. It may exceed the limit: groups of a failed broker are always taken over. */
+        public void settle(long actualBytes) {
+            synchronized (lock) {
+                usedBytes += actualBytes - bytes;
+                if (usedBytes < maxBytes / 2 && !reserved.isEmpty()) {
+                    reserved.clear();
+                }
+            }
+            bytes = actualBytes;
+        }
+    }
+
+    /** @param bytesInFlight the value of {@code limits.bytes-in-flight}; members may occupy half as much */
+    GroupMemory(long bytesInFlight, LongSupplier nanos) {
+        this.maxBytes = Math.max(MIN_BYTES, bytesInFlight / 2);
+        this.nanos = nanos;
+        this.warnedAt = nanos.getAsLong() - WARN_NANOS;
+    }
+
+    public Account open() {
+        return new Account();
+    }
+
+    /**
+     * Checks that a group may grow.
+     *
+     * @param connection identifies the client's connection
+     * @throws FaultException OVERLOADED
+     */
+    public void admit(Object connection, long growthBytes, String resource) {
+        synchronized (lock) {
+            if (growthBytes <= 0 || usedBytes + growthBytes <= maxBytes - maxBytes / 4) {
+                return;
+            }
+            long taken = reserved.getOrDefault(connection, 0L) + growthBytes;
+            if (usedBytes + growthBytes <= maxBytes && taken <= RESERVE_BYTES_PER_CONNECTION) {
+                reserved.put(connection, taken);
+                return;
+            }
+            String message = "The members of groups occupy " + usedBytes + " of " + maxBytes + " bytes at this broker,"
+                    + " and " + growthBytes + " more do not fit. Stop unused members, or raise limits.bytes-in-flight.";
+            if (nanos.getAsLong() - warnedAt >= WARN_NANOS) {
+                warnedAt = nanos.getAsLong();
+                LOG.warn("A request for {} is refused. {}", resource, message);
+            }
+            throw Fault.of(ErrorCode.OVERLOADED, resource, message).asException();
+        }
+    }
+}
