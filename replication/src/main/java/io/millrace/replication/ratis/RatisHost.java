@@ -56,6 +56,12 @@ public final class RatisHost implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_MILLIS = 15_000;
     private static final long WATCH_MILLIS = 200;
 
+    /**
+     * A longer gap between two runs of the watchdog is a pause of the process. The writes of a standalone broker then get
+     * this much time to complete before they count as late, because its disk is not the cause.
+     */
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final RatisConfig config;
     private final RaftPort port;
     private final @Nullable PayloadExchange exchange;
@@ -75,6 +81,10 @@ public final class RatisHost implements AutoCloseable {
 
     /** The server that opened the network; null: not started. */
     private volatile @Nullable PeerServer first;
+
+    // Used only by the watchdog: when it last ran, and when the last pause ended. Null: never.
+    private @Nullable Long watchedNanos;
+    private @Nullable Long resumedNanos;
 
     private RatisHost(RatisConfig config, @Nullable PayloadExchange exchange, RatisEvents events, FailStop failStop) {
         this.config = config;
@@ -407,7 +417,13 @@ public final class RatisHost implements AutoCloseable {
     private void watch() {
         try {
             long now = config.nanos().getAsLong();
-            logs.values().forEach(each -> each.watch(now));
+            if (config.isAlone() && watchedNanos != null && now - watchedNanos > PAUSE_NANOS) {
+                resumedNanos = now;
+            }
+            watchedNanos = now;
+            if (resumedNanos == null || now - resumedNanos > PAUSE_NANOS) {
+                logs.values().forEach(each -> each.watch(now));
+            }
         } catch (RuntimeException | Error e) {
             failStop.fail("the Raft watchdog", e); // without the watchdog, waits have no time limit
         }

@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 
 /** A shard with its log, machine and Raft group in one directory; closing and opening it again is a restart. */
@@ -34,11 +35,12 @@ public final class TestShard implements AutoCloseable {
     private long term = -1;
     private long seq;
 
-    private TestShard(Path directory, Consumer<String> observer, List<Path> others) throws IOException {
+    private TestShard(Path directory, Consumer<String> observer, List<Path> others, LongSupplier nanos)
+            throws IOException {
         Files.createDirectories(directory.resolve("raft"));
         shardLog = new FileShardLog(directory.resolve("frames"), observer);
         machine = new ListMachine(directory.resolve("checkpoint"), shardLog);
-        RatisConfig config = RatisConfig.alone(CLUSTER, 1, 1, System::nanoTime);
+        RatisConfig config = RatisConfig.alone(CLUSTER, 1, 1, nanos);
         List<RaftGroupSpec<?>> groups = new ArrayList<>();
         groups.add(spec(0, directory, shardLog, machine));
         for (Path other : others) {
@@ -60,14 +62,18 @@ public final class TestShard implements AutoCloseable {
     }
 
     static TestShard open(Path directory, Consumer<String> observer) throws IOException {
-        TestShard shard = new TestShard(directory, observer, List.of());
+        return open(directory, observer, System::nanoTime);
+    }
+
+    static TestShard open(Path directory, Consumer<String> observer, LongSupplier nanos) throws IOException {
+        TestShard shard = new TestShard(directory, observer, List.of(), nanos);
         shard.awaitLeading();
         return shard;
     }
 
     /** Two shards in one server: this one, and number 1 in another directory. */
     static TestShard openTwo(Path directory, Path other) throws IOException {
-        TestShard shard = new TestShard(directory, call -> {}, List.of(other));
+        TestShard shard = new TestShard(directory, call -> {}, List.of(other), System::nanoTime);
         shard.awaitLeading();
         return shard;
     }
