@@ -23,7 +23,7 @@ public record ShardConfig(
         int paceBytes,
         int watchers) {
     public static final ShardConfig DEFAULT =
-            new ShardConfig(4 << 20, 1000, 2, 64L << 20, 50_000, 4_000_000, 3 << 20, 100_000);
+            new ShardConfig(4 << 20, 1000, 2, 256L << 20, 50_000, 4_000_000, 3 << 20, 100_000);
 
     public ShardConfig {
         if (entryBytes < 1

@@ -1,13 +1,18 @@
 package io.millrace.kafka.api;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.millrace.broker.fetch.Fetches.FoundOffset;
 import io.millrace.broker.fetch.Fetches.StartPoint;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.name.TopicName;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -15,33 +20,76 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
 
-/** Finds the start or end of a partition, or its first record at or after a time. */
-record ListOffsets(KafkaCore core) implements Api.Handler<ListOffsetsRequestData> {
+/**
+ * Finds the start or end of a partition, or its first record at or after a time.
+ *
+ * @param searches runs the requests that search by time, which may decompress large batches
+ */
+record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<ListOffsetsRequestData> {
     private static final long LATEST = -1;
     private static final long LARGEST_TIME = -3;
     private static final long EARLIEST_LOCAL = -4;
 
     private static final int FIRST_WITH_EPOCHS = 4;
 
+    /** Searches by time occupy one reader thread at most, so that they do not delay fetches. */
+    ListOffsets(KafkaCore core) {
+        this(core, MoreExecutors.newSequentialExecutor(core.reads()));
+    }
+
     @Override
     public CompletableFuture<ListOffsetsResponseData> answer(ListOffsetsRequestData request, Call call) {
-        return KafkaCore.run(core.reads(), () -> {
+        long deadline = core.deadline(request.timeoutMs());
+        boolean hasSearch = request.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .anyMatch(partition -> isSearch(partition.timestamp()));
+        return KafkaCore.run(hasSearch ? searches : core.reads(), () -> {
+            Map<String, Map<Integer, Integer>> counts = counts(request);
             ListOffsetsResponseData response = new ListOffsetsResponseData();
             for (ListOffsetsTopic topic : request.topics()) {
                 ListOffsetsTopicResponse found = new ListOffsetsTopicResponse().setName(topic.name());
-                topic.partitions().forEach(partition -> found.partitions().add(find(call, topic.name(), partition)));
+                Map<Integer, Integer> ofTopic = counts.getOrDefault(topic.name(), Map.of());
+                for (ListOffsetsPartition wanted : topic.partitions()) {
+                    boolean isRepeated = ofTopic.getOrDefault(wanted.partitionIndex(), 0) > 1;
+                    found.partitions()
+                            .add(
+                                    isRepeated
+                                            ? none(wanted).setErrorCode(KafkaError.INVALID_REQUEST)
+                                            : find(call, topic.name(), wanted, deadline));
+                }
                 response.topics().add(found);
             }
             return response;
         });
     }
 
-    private ListOffsetsPartitionResponse find(Call call, String topic, ListOffsetsPartition wanted) {
-        ListOffsetsPartitionResponse response = new ListOffsetsPartitionResponse()
+    /** Returns how often the request names each partition. Kafka refuses one that is named more than once. */
+    private static Map<String, Map<Integer, Integer>> counts(ListOffsetsRequestData request) {
+        Map<String, Map<Integer, Integer>> counts = new HashMap<>();
+        for (ListOffsetsTopic topic : request.topics()) {
+            Map<Integer, Integer> ofTopic = counts.computeIfAbsent(topic.name(), name -> new HashMap<>());
+            topic.partitions().forEach(partition -> ofTopic.merge(partition.partitionIndex(), 1, Integer::sum));
+        }
+        return counts;
+    }
+
+    private static boolean isSearch(long time) {
+        return time >= 0 || time == LARGEST_TIME;
+    }
+
+    private static ListOffsetsPartitionResponse none(ListOffsetsPartition wanted) {
+        return new ListOffsetsPartitionResponse()
                 .setPartitionIndex(wanted.partitionIndex())
                 .setTimestamp(KafkaCore.NONE)
                 .setOffset(KafkaCore.NONE)
                 .setLeaderEpoch(KafkaCore.NONE);
+    }
+
+    private ListOffsetsPartitionResponse find(Call call, String topic, ListOffsetsPartition wanted, long deadline) {
+        ListOffsetsPartitionResponse response = none(wanted);
+        if (topic.length() > TopicName.MAX_LENGTH) {
+            return response.setErrorCode(KafkaError.UNKNOWN_TOPIC_OR_PARTITION);
+        }
         short epochError =
                 Epochs.error(core, call, core.topic(call, topic), wanted.partitionIndex(), wanted.currentLeaderEpoch());
         if (epochError != KafkaError.NONE) {
@@ -51,10 +99,13 @@ record ListOffsets(KafkaCore core) implements Api.Handler<ListOffsetsRequestData
         if (time < EARLIEST_LOCAL) {
             return response; // there is no tiered storage: such an offset is undefined
         }
+        if (isSearch(time) && core.nanos().getAsLong() - deadline > 0) {
+            return response.setErrorCode(KafkaError.REQUEST_TIMED_OUT);
+        }
         try {
             Place place = core.core().partitions().place(call.caller(), null, topic, wanted.partitionIndex());
             FoundOffset found = core.core().fetches().find(call.caller(), place, point(time));
-            boolean isNone = (time >= 0 || time == LARGEST_TIME) && found.timestampMillis() < 0;
+            boolean isNone = isSearch(time) && found.timestampMillis() < 0;
             return isNone
                     ? response // not the end: Java's offsetsForTimes treats any offset as that of a record
                     : response.setOffset(found.offset())

@@ -1,9 +1,11 @@
 package io.millrace.kafka.api;
 
+import com.google.common.primitives.Longs;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.TopicName;
 import io.millrace.broker.produce.Appends.Received;
 import io.millrace.broker.produce.TimestampLimits;
 import io.millrace.error.Fault;
@@ -20,9 +22,12 @@ import io.millrace.replication.Appended;
 import io.millrace.replication.state.NewBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -45,6 +50,12 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
     private static final int LENGTH_POSITION = 8;
     private static final int LENGTH_COUNTS_FROM = 12;
 
+    /** Kafka's error code for a timestamp that the topic does not allow. */
+    private static final short INVALID_TIMESTAMP = 32;
+
+    /** Further failed partitions get only an error code: their messages would be many times the request's size. */
+    private static final int MAX_ERROR_MESSAGES = 100;
+
     /** The pending result of one partition's batch. */
     private record Part(TopicProduceData topic, int partition, CompletableFuture<PartitionProduceResponse> result) {}
 
@@ -53,18 +64,23 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
         short refusal = refusal(request, call.version());
         long deadline = core.deadline(request.timeoutMs());
         List<Part> parts = new ArrayList<>();
+        AtomicInteger messages = new AtomicInteger();
         for (TopicProduceData topic : request.topicData()) {
             for (PartitionProduceData data : topic.partitionData()) {
-                parts.add(new Part(
-                        topic,
-                        data.index(),
-                        refusal == KafkaError.NONE
-                                ? append(call, topic, data, deadline)
-                                : CompletableFuture.completedFuture(failed(data.index(), refusal, null))));
+                CompletableFuture<PartitionProduceResponse> result = refusal == KafkaError.NONE
+                        ? append(call, topic, data, deadline)
+                        : CompletableFuture.completedFuture(failed(data.index(), refusal, null));
+                parts.add(new Part(topic, data.index(), result.thenApply(done -> limitMessage(done, messages))));
             }
         }
         return CompletableFuture.allOf(parts.stream().map(Part::result).toArray(CompletableFuture[]::new))
                 .thenApply(done -> request.acks() == 0 ? noResponse(parts) : response(parts, call));
+    }
+
+    private static PartitionProduceResponse limitMessage(PartitionProduceResponse result, AtomicInteger messages) {
+        return result.errorMessage() != null && messages.incrementAndGet() > MAX_ERROR_MESSAGES
+                ? result.setErrorMessage(null)
+                : result;
     }
 
     /**
@@ -104,6 +120,9 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
         }
         UUID id = KafkaCore.id(topic.topicId());
         String name = topic.name() == null ? "" : topic.name();
+        if (name.length() > TopicName.MAX_LENGTH) {
+            return CompletableFuture.completedFuture(failed(data.index(), KafkaError.UNKNOWN_TOPIC_OR_PARTITION, null));
+        }
         try {
             BatchHeader header = BatchHeader.read(batch, batch.position());
             // Recorded before any refusal, so that the next batch cannot overtake this one.
@@ -115,7 +134,7 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
             Place place = core.core().partitions().placeToWrite(call.caller(), id, name, data.index());
             return core.core()
                     .appends()
-                    .append(new Received(place, batch, NewBatch.ANY_END, isFirst, TimestampLimits.NONE), deadline)
+                    .append(new Received(place, batch, NewBatch.ANY_END, isFirst, timestamps(place.topic())), deadline)
                     .handle((appended, failure) -> {
                         if (failure != null) {
                             return failed(data.index(), failure, id != null);
@@ -133,6 +152,20 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
         }
     }
 
+    private static TimestampLimits timestamps(Topic topic) {
+        Map<String, String> settings = topic.foreignConfig();
+        return settings.isEmpty()
+                ? TimestampLimits.NONE
+                : new TimestampLimits(
+                        limit(settings.get(TimestampLimits.BEFORE)), limit(settings.get(TimestampLimits.AFTER)));
+    }
+
+    /** Earlier releases stored negative values, which limit nothing. */
+    private static long limit(@Nullable String setting) {
+        Long millis = setting == null ? null : Longs.tryParse(setting.trim());
+        return millis == null || millis < 0 ? Long.MAX_VALUE : millis;
+    }
+
     private static boolean isOneBatch(ByteBuffer bytes) {
         return bytes.remaining() >= BatchHeader.SIZE
                 && bytes.getInt(bytes.position() + LENGTH_POSITION) + LENGTH_COUNTS_FROM == bytes.remaining();
@@ -148,7 +181,10 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
 
     private static PartitionProduceResponse failed(int partition, Throwable failure, boolean byId) {
         Fault fault = Waiting.faultOf(failure, "");
-        return failed(partition, ErrorTable.code(fault.code(), ErrorTable.Family.PRODUCE, byId), fault.message());
+        short error = TimestampLimits.isCauseOf(fault)
+                ? INVALID_TIMESTAMP
+                : ErrorTable.code(fault.code(), ErrorTable.Family.PRODUCE, byId);
+        return failed(partition, error, fault.message());
     }
 
     private static PartitionProduceResponse failed(int partition, short error, @Nullable String message) {
@@ -163,15 +199,10 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
 
     private ProduceResponseData response(List<Part> parts, Call call) {
         ProduceResponseData response = new ProduceResponseData();
+        // By identity: the hash code of a topic includes all its batches.
+        IdentityHashMap<TopicProduceData, TopicProduceResponse> topics = new IdentityHashMap<>();
         for (Part part : parts) {
-            TopicProduceResponse topic =
-                    response.responses().find(part.topic().name(), part.topic().topicId());
-            if (topic == null) {
-                topic = new TopicProduceResponse()
-                        .setName(part.topic().name())
-                        .setTopicId(part.topic().topicId());
-                response.responses().add(topic);
-            }
+            TopicProduceResponse topic = topics.computeIfAbsent(part.topic(), sent -> entry(response, sent));
             PartitionProduceResponse result = part.result().join();
             if (result.errorCode() == KafkaError.NOT_LEADER_OR_FOLLOWER && call.version() >= FIRST_WITH_LEADERS) {
                 nameLeader(call, response, part, result);
@@ -181,11 +212,23 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
         return response;
     }
 
+    /** Returns the entry of a topic in the response. A topic that the request repeats has one entry. */
+    private static TopicProduceResponse entry(ProduceResponseData response, TopicProduceData sent) {
+        TopicProduceResponse topic = response.responses().find(sent.name(), sent.topicId());
+        if (topic == null) {
+            topic = new TopicProduceResponse().setName(sent.name()).setTopicId(sent.topicId());
+            response.responses().add(topic);
+        }
+        return topic;
+    }
+
     /** Adds the new leader to the response, which saves the client a metadata request. */
     private void nameLeader(Call call, ProduceResponseData response, Part part, PartitionProduceResponse result) {
         UUID id = KafkaCore.id(part.topic().topicId());
         Topic topic = id == null ? core.topic(call, part.topic().name()) : core.topic(call, id);
-        if (topic == null || part.partition() >= topic.partitions().size()) {
+        if (topic == null
+                || part.partition() < 0
+                || part.partition() >= topic.partitions().size()) {
             return;
         }
         KafkaCore.Led led = core.led(topic, part.partition());
