@@ -27,6 +27,11 @@ final class AmqpBroker implements AutoCloseable {
 
     /** @param usableBytes of the disk */
     static AmqpBroker start(Path directory, LongSupplier usableBytes, String... settings) throws IOException {
+        return start(directory, Time.system(), usableBytes, settings);
+    }
+
+    static AmqpBroker start(Path directory, Time time, LongSupplier usableBytes, String... settings)
+            throws IOException {
         int port = FreePorts.take(1).get(0);
         ConfigLoader loader = new ConfigLoader(1, 256L << 20)
                 .set("data-directory", directory.toString())
@@ -41,7 +46,7 @@ final class AmqpBroker implements AutoCloseable {
         Broker broker = Broker.start(
                 loader.load(),
                 new Environment(
-                        Time.system(),
+                        time,
                         System::nanoTime,
                         () -> ThreadLocalRandom.current().nextLong(),
                         (what, cause) -> {

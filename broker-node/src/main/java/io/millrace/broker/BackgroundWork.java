@@ -6,6 +6,7 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.copy.CopySources;
 import io.millrace.broker.copy.ReplicaCopies;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
 import io.millrace.broker.host.Upkeep;
@@ -119,15 +120,22 @@ record BackgroundWork(BrokerConfig config, Environment environment, StartedParts
 
     /** Starts to advance the shard time after a period in which no broker ran. */
     void followClocks(
-            OpenShards shards, MetadataView view, @Nullable Membership joined, ScheduledExecutorService timers) {
+            DataDirectory directory,
+            OpenShards shards,
+            MetadataView view,
+            @Nullable Membership joined,
+            ScheduledExecutorService timers) {
         ShardTimes times = new ShardTimes(
                 config.cluster().brokerId(),
                 shards,
                 view::image,
                 joined == null ? new WallClocks(environment.time()::nanos) : joined.clocks(),
                 environment.time(),
-                joined == null ? millis -> {} : joined::sayTime);
-        var unused = timers.scheduleWithFixedDelay(times::look, 0, 1, TimeUnit.SECONDS);
+                environment.uptime(),
+                directory,
+                joined == null ? (wall, steady) -> {} : joined::sayTime);
+        times.look(); // before any queue delivers
+        var unused = timers.scheduleWithFixedDelay(times::look, 1, 1, TimeUnit.SECONDS);
         BrokerMetrics.clocks(metrics, times);
     }
 

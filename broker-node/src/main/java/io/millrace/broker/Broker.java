@@ -226,7 +226,7 @@ public final class Broker implements AutoCloseable {
         ExecutorService blocking = parts.pool("calls", BLOCKING_THREADS);
         ExecutorService readers = parts.pool("reads", READER_THREADS);
         ScheduledExecutorService timers = parts.timers("timers");
-        background.followClocks(shards, view, joined, timers);
+        background.followClocks(directory, shards, view, joined, timers);
         BackgroundWork.warnOfMissingListeners(view, timers);
         CoreParts wiring =
                 new CoreParts(Security.resolved(config, tls.level()), environment, view, topicConfigs, own, joined);

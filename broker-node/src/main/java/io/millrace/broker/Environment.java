@@ -1,11 +1,14 @@
 package io.millrace.broker;
 
+import io.millrace.broker.cluster.Uptime;
 import io.millrace.storage.FailStop;
 import io.millrace.time.Time;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a broker takes from its environment: time, randomness, and the action that ends the process.
@@ -15,6 +18,7 @@ import java.util.random.RandomGenerator;
  * @param random for ids; used by many threads
  * @param failStop called when durability can no longer be guaranteed; in a process of its own it halts the process
  * @param usableBytes of the file system that a directory is on
+ * @param uptime of the machine, which measures outages; null where it is not known
  */
 public record Environment(
         Time time,
@@ -22,4 +26,16 @@ public record Environment(
         RandomGenerator random,
         FailStop failStop,
         ToLongFunction<Path> usableBytes,
-        long pid) {}
+        long pid,
+        Supplier<@Nullable Uptime> uptime) {
+    /** Creates the environment of a machine whose uptime is not known. */
+    public Environment(
+            Time time,
+            LongSupplier nanos,
+            RandomGenerator random,
+            FailStop failStop,
+            ToLongFunction<Path> usableBytes,
+            long pid) {
+        this(time, nanos, random, failStop, usableBytes, pid, () -> null);
+    }
+}

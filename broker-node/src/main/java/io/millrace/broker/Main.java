@@ -1,5 +1,6 @@
 package io.millrace.broker;
 
+import io.millrace.broker.cluster.Uptime;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.output.ClosedPipeException;
 import io.millrace.output.StandardOutput;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 import org.slf4j.bridge.SLF4JBridgeHandler;
@@ -62,7 +64,8 @@ public final class Main {
                         return Long.MAX_VALUE;
                     }
                 },
-                ProcessHandle.current().pid());
+                ProcessHandle.current().pid(),
+                () -> Uptime.read(Path.of("/proc")));
     }
 
     static ConfigLoader configLoader() {

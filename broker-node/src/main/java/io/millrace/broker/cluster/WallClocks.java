@@ -8,15 +8,23 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Compares the wall clocks of the brokers, which each broker sends to the others every second. One wrong clock has no
- * effect: only a time that a majority of the clocks has reached counts. Of these, only clocks count that have not
- * jumped for a minute. Within that minute a machine that started with a wrong clock has corrected it. Thread safe.
+ * Compares the clocks of the brokers, which each broker sends to the others every second: its wall clock and its
+ * {@link SteadyClock}. One wrong clock has no effect: only a time that a majority has reached counts. A broker of an
+ * earlier release has no steady clock. Its wall clock counts instead, once that has not jumped for a minute. Thread
+ * safe.
  */
 public final class WallClocks {
+    /** The steady clock of a broker that has none. */
+    public static final long NO_STEADY_CLOCK = 0;
+
+    /** The steady clock of a broker that does not know the length of its outage yet. */
+    public static final long NOT_KNOWN = -1;
+
     static final long STEADY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** After this time without a report, a clock counts as new. */
@@ -31,9 +39,27 @@ public final class WallClocks {
      * The last report of a clock.
      *
      * @param aheadMillis difference to the monotonic clock of this broker
+     * @param steadyMillis the steady clock, as it was reported
      * @param sinceNanos when the clock last jumped, or was first reported
      */
-    private record Reading(long aheadMillis, long sinceNanos, long heardNanos) {
+    private record Reading(long aheadMillis, long steadyMillis, long sinceNanos, long heardNanos) {
+        boolean isSteady(long now) {
+            return now - sinceNanos >= STEADY_NANOS;
+        }
+
+        /** Whether the report has a time that shards may follow. */
+        boolean counts(long now) {
+            return now - heardNanos < SILENCE_NANOS
+                    && (steadyMillis == NO_STEADY_CLOCK ? isSteady(now) : steadyMillis != NOT_KNOWN);
+        }
+
+        /** Returns the difference between that time and the monotonic clock of this broker. */
+        long steadyAheadMillis() {
+            return steadyMillis == NO_STEADY_CLOCK
+                    ? aheadMillis
+                    : steadyMillis - TimeUnit.NANOSECONDS.toMillis(heardNanos);
+        }
+
         boolean goesOn(long aheadNow, long now) {
             return Math.abs(aheadNow - aheadMillis) < JUMP_MILLIS && now - heardNanos < SILENCE_NANOS;
         }
@@ -44,14 +70,14 @@ public final class WallClocks {
         this.nanos = nanos;
     }
 
-    /** Records the current time of a broker's clock; this broker's own clock is reported here too. */
-    public void heard(int broker, long wallMillis) {
+    /** Records the current time of a broker's clocks; this broker's own clocks are reported here too. */
+    public void heard(int broker, long wallMillis, long steadyMillis) {
         long now = nanos.getAsLong();
         long ahead = wallMillis - TimeUnit.NANOSECONDS.toMillis(now);
         readings.compute(
                 broker,
-                (any, last) ->
-                        new Reading(ahead, last != null && last.goesOn(ahead, now) ? last.sinceNanos() : now, now));
+                (any, last) -> new Reading(
+                        ahead, steadyMillis, last != null && last.goesOn(ahead, now) ? last.sinceNanos() : now, now));
     }
 
     /**
@@ -60,10 +86,21 @@ public final class WallClocks {
      */
     public OptionalLong reached(Collection<Integer> brokers) {
         long now = nanos.getAsLong();
-        return majority(
-                brokers,
-                reading -> now - reading.heardNanos() < SILENCE_NANOS && now - reading.sinceNanos() >= STEADY_NANOS,
-                now);
+        return majority(brokers, reading -> reading.counts(now), Reading::steadyAheadMillis, now);
+    }
+
+    /** Returns the median time of three or more brokers, if all of them report one. */
+    public OptionalLong agreed(Collection<Integer> brokers) {
+        long now = nanos.getAsLong();
+        boolean areAllKnown = brokers.stream().map(readings::get).allMatch(one -> one != null && one.counts(now));
+        return brokers.size() >= 3 && areAllKnown ? reached(brokers) : OptionalLong.empty();
+    }
+
+    /** Whether a broker's wall clock has not jumped for a minute, up to and including this reading. */
+    public boolean isSteady(int broker, long wallMillis) {
+        long now = nanos.getAsLong();
+        Reading last = readings.get(broker);
+        return last != null && last.isSteady(now) && last.goesOn(wallMillis - TimeUnit.NANOSECONDS.toMillis(now), now);
     }
 
     /**
@@ -73,18 +110,20 @@ public final class WallClocks {
     public long aheadMillis(int broker, Collection<Integer> brokers) {
         long now = nanos.getAsLong();
         Reading own = readings.get(broker);
-        OptionalLong others = majority(brokers, reading -> now - reading.heardNanos() < SILENCE_NANOS, now);
+        OptionalLong others =
+                majority(brokers, reading -> now - reading.heardNanos() < SILENCE_NANOS, Reading::aheadMillis, now);
         return own == null || others.isEmpty()
                 ? 0
                 : own.aheadMillis() + TimeUnit.NANOSECONDS.toMillis(now) - others.getAsLong();
     }
 
-    private OptionalLong majority(Collection<Integer> brokers, Predicate<Reading> counts, long now) {
+    private OptionalLong majority(
+            Collection<Integer> brokers, Predicate<Reading> counts, Function<Reading, Long> aheadMillis, long now) {
         List<Long> ahead = brokers.stream()
                 .map(readings::get)
                 .filter(Objects::nonNull)
                 .filter(counts)
-                .map(Reading::aheadMillis)
+                .map(aheadMillis)
                 .sorted(Comparator.reverseOrder())
                 .toList();
         int majority = brokers.size() / 2 + 1;

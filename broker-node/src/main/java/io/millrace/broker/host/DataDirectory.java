@@ -2,6 +2,7 @@ package io.millrace.broker.host;
 
 import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.broker.cluster.SteadyClock;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The broker's data directory. It contains {@code lock} (held while the process runs), {@code identity}, in a cluster
- * {@code cluster}, {@code replicas} ({@link Incarnations}), and {@code shards/N} with {@code index}, {@code log} and
+ * {@code cluster}, {@code replicas} ({@link Incarnations}), {@code clock} ({@link SteadyClock}), and {@code shards/N} with {@code index}, {@code log} and
  * {@code raft}. Opened once, closed last.
  */
 public final class DataDirectory implements AutoCloseable {
@@ -40,6 +41,7 @@ public final class DataDirectory implements AutoCloseable {
     private static final String FORMATION_FILE = "cluster";
     private static final String REPLICAS_FILE = "replicas";
     private static final String SECURITY_FILE = "security";
+    private static final String CLOCK_FILE = "clock";
     /** The operator may create it before the first start. */
     private static final String TLS_FOLDER = "tls";
 
@@ -483,6 +485,24 @@ public final class DataDirectory implements AutoCloseable {
             write(root.resolve(SECURITY_FILE), SecurityText.of(level));
         } catch (IOException e) {
             throw unwritable("The level of security cannot be written", e);
+        }
+    }
+
+    /** Returns the last mark of the steady clock; null: there is none, or it cannot be read. */
+    SteadyClock.@Nullable Mark clock() {
+        try {
+            return SteadyClock.Mark.parse(Files.readString(root.resolve(CLOCK_FILE)));
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    /** Stores a mark of the steady clock; forced on return. Faults: DIRECTORY_NOT_WRITABLE. */
+    void storeClock(SteadyClock.Mark mark) {
+        try {
+            write(root.resolve(CLOCK_FILE), mark.text() + "\n");
+        } catch (IOException e) {
+            throw unwritable("The file " + CLOCK_FILE + " cannot be written", e);
         }
     }
 

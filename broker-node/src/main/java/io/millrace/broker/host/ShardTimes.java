@@ -1,61 +1,81 @@
 package io.millrace.broker.host;
 
+import io.millrace.broker.cluster.SteadyClock;
+import io.millrace.broker.cluster.Uptime;
 import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.replication.shard.Shard;
+import io.millrace.time.Time;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Advances the shard times here to the wall clocks of a majority of each shard's brokers. This includes the metadata
- * shard. Otherwise the shard time would stay behind for ever after all brokers were stopped. The shard time never
- * decreases. An error is logged where this broker's own clock is wrong. {@link #look} is run by one thread at a time;
- * the figure is for any thread.
+ * Advances the shard times here to the {@link SteadyClock steady clocks} of a majority of each shard's brokers. This
+ * includes the metadata shard. Otherwise the shard time would stay behind for ever after all brokers were stopped. The
+ * shard time never decreases. An error is logged where this broker's wall clock is wrong. {@link #look} is run by one
+ * thread at a time; the figure is for any thread.
  */
 public final class ShardTimes {
     private static final Logger LOG = LoggerFactory.getLogger(ShardTimes.class);
 
     private static final long WRONG_MILLIS = Duration.ofMinutes(1).toMillis();
+    private static final long STORE_EVERY_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private final int self;
     private final OpenShards shards;
     private final Supplier<ClusterImage> image;
     private final WallClocks clocks;
     private final InstantSource wallClock;
-    private final LongConsumer others;
+    private final Reports others;
+    private final DataDirectory directory;
+    private final SteadyClock steady;
+    private SteadyClock.@Nullable Mark stored;
     private volatile long aheadMillis;
     private boolean isWrong;
 
-    /** @param others sends the time of this broker's clock to the other brokers */
+    /** Sends this broker's clocks to the other brokers. */
+    public interface Reports {
+        void send(long wallMillis, long steadyMillis);
+    }
+
     public ShardTimes(
             int self,
             OpenShards shards,
             Supplier<ClusterImage> image,
             WallClocks clocks,
-            InstantSource wallClock,
-            LongConsumer others) {
+            Time time,
+            Supplier<@Nullable Uptime> uptime,
+            DataDirectory directory,
+            Reports others) {
         this.self = self;
         this.shards = shards;
         this.image = image;
         this.clocks = clocks;
-        this.wallClock = wallClock;
+        this.wallClock = time;
         this.others = others;
+        this.directory = directory;
+        long lastEntryMillis = directory.hadShards()
+                ? shards.shards().stream().mapToLong(Shard::nowMillis).max().orElse(0)
+                : 0;
+        this.steady = new SteadyClock(time, uptime, directory.clock(), lastEntryMillis);
     }
 
     /** Runs once a second. */
     public void look() {
         try {
             long now = wallClock.millis();
-            clocks.heard(self, now);
-            others.accept(now);
+            long steadyNow = steady.read(clocks.isSteady(self, now)).orElse(WallClocks.NOT_KNOWN);
+            clocks.heard(self, now, steadyNow);
+            others.send(now, steadyNow);
+            clocks.agreed(replicas(ShardEntry.METADATA_SHARD)).ifPresent(steady::align);
             MetadataReplica metadata = shards.metadata();
             if (metadata != null) {
                 clocks.reached(replicas(ShardEntry.METADATA_SHARD)).ifPresent(metadata::reached);
@@ -64,9 +84,22 @@ public final class ShardTimes {
                 clocks.reached(replicas(shard.id())).ifPresent(shard::reached);
             }
             judge();
+            store();
         } catch (RuntimeException e) {
             // An exception that escapes would end the periodic task for good.
             LOG.warn("The time of shards could not be set; it is tried again", e);
+        }
+    }
+
+    /** Stores the steady clock for the next run: at once after the wall clock was set, and otherwise once a minute. */
+    private void store() {
+        SteadyClock.Mark mark = steady.mark();
+        if (mark != null
+                && (stored == null
+                        || mark.isShiftedFrom(stored)
+                        || mark.wallMillis() - stored.wallMillis() >= STORE_EVERY_MILLIS)) {
+            stored = mark; // a failed write is repeated with the next mark
+            directory.storeClock(mark);
         }
     }
 

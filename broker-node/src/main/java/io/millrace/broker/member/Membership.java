@@ -281,8 +281,8 @@ public final class Membership implements AutoCloseable {
         }
 
         @Override
-        public void time(int broker, long wallMillis) {
-            clocks.heard(broker, wallMillis);
+        public void time(int broker, long wallMillis, long steadyMillis) {
+            clocks.heard(broker, wallMillis, steadyMillis);
         }
 
         @Override
@@ -400,9 +400,9 @@ public final class Membership implements AutoCloseable {
         return heard.clocks;
     }
 
-    /** Sends the time of this broker's wall clock to the other brokers. */
-    public void sayTime(long wallMillis) {
-        streams.sayTime(wallMillis);
+    /** Sends this broker's clocks to the other brokers. */
+    public void sayTime(long wallMillis, long steadyMillis) {
+        streams.sayTime(wallMillis, steadyMillis);
     }
 
     public PeerClient peers() {

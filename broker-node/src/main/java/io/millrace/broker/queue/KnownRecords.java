@@ -33,6 +33,7 @@ final class KnownRecords {
         this.queue = queue;
         this.shardTime = shardTime;
         this.backlog = new Backlog(shardTime::nanosAt);
+        shardTime.onSkip(backlog::skip);
         this.recent = new RecentDeliveries(RECENT_BYTES, queue.readAhead());
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.broker.queue;
 
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.FoundRecords;
 import io.millrace.broker.queue.source.LogTail;
@@ -112,7 +113,8 @@ final class LogScan {
     void readOn() {
         tail.begin();
         long from = cursor;
-        log.read(() -> source.next(from), this::found);
+        QueueEntry.Settings settings = queue.settings();
+        log.read(() -> source.next(from, settings), this::found);
     }
 
     private void found(FoundRecords read) {
@@ -120,10 +122,11 @@ final class LogScan {
         read.holes().forEach(notes::hole);
         long now = queue.nanos();
         known.backlog().wake(now);
-        for (LogRecord record : read.records()) {
+        for (int i = 0; i < read.records().size(); i++) {
+            LogRecord record = read.records().get(i);
             byte[] value = record.value();
             int bytes = value == null ? 0 : value.length;
-            if (found(read, record.offset(), MessageTerms.of(record, queue.settings()), bytes, now)) {
+            if (found(read, record.offset(), read.terms().get(i), bytes, now)) {
                 known.recent().put(record);
             }
         }

@@ -56,6 +56,9 @@ public final class PartitionFeed {
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** If shard time is further ahead of its estimate, the scheduled turn comes too late. */
+    private static final long SKIP_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
+
     private final LiveQueue queue;
     private final Place place;
     private final long term;
@@ -175,10 +178,15 @@ public final class PartitionFeed {
     void look() {
         if (isLive && !log.isClosed()) {
             rows.look(this::ordered);
-            if (!scan.isAtEnd()) {
-                turn(); // the scan may have paused for discards
+            // The scan may have paused for discards, and shard time may have made up for an outage.
+            if (!scan.isAtEnd() || shardMicros() - shardTime.micros() > SKIP_MICROS) {
+                turn();
             }
         }
+    }
+
+    private long shardMicros() {
+        return TimeUnit.MILLISECONDS.toMicros(place.shard().nowMillis());
     }
 
     private void ordered(RowWatch.Known now) {
@@ -220,6 +228,7 @@ public final class PartitionFeed {
         if (!isLive || log.isClosed()) {
             return;
         }
+        shardTime.heard(shardMicros());
         later.readOn();
         takeLater();
         long now = thread.nanos();

@@ -1,6 +1,7 @@
 package io.millrace.broker.queue;
 
 import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.FoundRecords;
 import io.millrace.broker.queue.source.MessageTerms;
@@ -67,7 +68,8 @@ final class RewindReader {
         }
         isBusy = true;
         Range open = left;
-        log.read(() -> source.read(open.from()), read -> write(open, read));
+        QueueEntry.Settings settings = queue.settings();
+        log.read(() -> source.read(open.from(), settings), read -> write(open, read));
     }
 
     private void write(Range open, FoundRecords read) {
@@ -78,7 +80,7 @@ final class RewindReader {
                 to = record.offset();
                 break;
             }
-            MessageTerms terms = MessageTerms.of(record, queue.settings());
+            MessageTerms terms = read.terms().get(some.size());
             some.add(new Delayed(record.offset(), terms.dueMicros(), terms.facts()));
         }
         log.write(

@@ -19,7 +19,7 @@ class WallClocksTest {
         for (int second = 0; second < seconds; second++) {
             time.advance(Duration.ofSeconds(1));
             for (int broker = 1; broker <= aheadMillis.length; broker++) {
-                clocks.heard(broker, time.millis() + aheadMillis[broker - 1]);
+                clocks.heard(broker, time.millis() + aheadMillis[broker - 1], WallClocks.NO_STEADY_CLOCK);
             }
         }
     }
@@ -56,6 +56,19 @@ class WallClocksTest {
         pass(20, 0);
         assertThat(clocks.reached(List.of(1))).hasValue(time.millis());
         assertThat(clocks.aheadMillis(1, List.of(1))).isZero();
+    }
+
+    @Test
+    void steadyClocksOfAMajorityCountAtOnceWhateverTheWallClocksSay() {
+        clocks.heard(1, time.millis() + DAY, time.millis() + 7);
+        clocks.heard(2, time.millis() + DAY, WallClocks.NOT_KNOWN);
+        assertThat(clocks.reached(THREE)).isEmpty();
+        clocks.heard(3, time.millis() + DAY, time.millis() + DAY);
+        assertThat(clocks.reached(THREE)).hasValue(time.millis() + 7);
+        assertThat(clocks.agreed(THREE)).isEmpty();
+        clocks.heard(2, time.millis() + DAY, time.millis());
+        time.advance(Duration.ofSeconds(1));
+        assertThat(clocks.agreed(THREE)).hasValue(time.millis() + 7);
     }
 
     @Test

@@ -10,8 +10,8 @@ public interface PayloadEvents {
     /** The disk of a peer is full. Repeated while this is the case. */
     void full(int broker);
 
-    /** Reports the wall clock of a peer, in milliseconds since the epoch. Called every second. */
-    void time(int broker, long wallMillis);
+    /** Reports the wall clock and the steady clock of a peer, in milliseconds since the epoch. Called every second. */
+    void time(int broker, long wallMillis, long steadyMillis);
 
     /** A stream to a peer was established, or broke. */
     void connection(int broker, boolean isUp);

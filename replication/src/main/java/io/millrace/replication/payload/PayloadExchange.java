@@ -207,8 +207,8 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     }
 
     @Override
-    public void time(int broker, long wallMillis) {
-        events.time(broker, wallMillis);
+    public void time(int broker, long wallMillis, long steadyMillis) {
+        events.time(broker, wallMillis, steadyMillis);
     }
 
     @Override

@@ -72,8 +72,8 @@ final class GuardedListener implements PeerListener {
     }
 
     @Override
-    public void time(int broker, long wallMillis) {
-        guard("time", broker, () -> listener.time(broker, wallMillis));
+    public void time(int broker, long wallMillis, long steadyMillis) {
+        guard("time", broker, () -> listener.time(broker, wallMillis, steadyMillis));
     }
 
     @Override

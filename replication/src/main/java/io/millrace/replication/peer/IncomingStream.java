@@ -60,7 +60,7 @@ final class IncomingStream implements FrameReader.Sink {
             case FULL -> listener.full(broker);
             case PING -> {
                 if (header.request() > 0) {
-                    listener.time(broker, header.request());
+                    listener.time(broker, header.request(), header.term());
                 }
             }
             default -> throw new WireException(header.kind() + " on a connection that the peer made");

@@ -225,9 +225,9 @@ public final class NettyPeerStreams implements PeerStreams {
         links.values().forEach(PeerLink::sayFull);
     }
 
-    /** Sends this broker's wall clock to all connected peers, in milliseconds since the epoch. */
-    public void sayTime(long wallMillis) {
-        links.values().forEach(link -> link.sayTime(wallMillis));
+    /** Sends this broker's clocks to all connected peers, in milliseconds since the epoch. */
+    public void sayTime(long wallMillis, long steadyMillis) {
+        links.values().forEach(link -> link.sayTime(wallMillis, steadyMillis));
     }
 
     @Override

@@ -135,8 +135,8 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
         send(FrameHeader.full());
     }
 
-    void sayTime(long wallMillis) {
-        send(FrameHeader.time(wallMillis));
+    void sayTime(long wallMillis, long steadyMillis) {
+        send(FrameHeader.time(wallMillis, steadyMillis));
     }
 
     void pull(PayloadId id, long timeoutNanos, CompletableFuture<@Nullable ReceivedPayload> future, Runnable ended) {

@@ -168,8 +168,8 @@ final class PeerLink implements Greeting.Outcome {
     }
 
     /** Sends this broker's wall clock to the peer, if it is connected. */
-    void sayTime(long wallMillis) {
-        say(to -> to.sayTime(wallMillis));
+    void sayTime(long wallMillis, long steadyMillis) {
+        say(to -> to.sayTime(wallMillis, steadyMillis));
     }
 
     private void say(Consumer<OutgoingStream> what) {

@@ -9,10 +9,14 @@ import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRow;
+import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +57,24 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
      */
     public int orders(UUID topic) {
         return leaseTimes.orders(topic);
+    }
+
+    /** Returns the extent that contains an offset, or else the next one; null: there is none. */
+    public @Nullable ExtentRow extent(PartitionId partition, long offset) {
+        return source.read(partition, (rows, handle) -> ExtentRows.locate(rows, handle, offset));
+    }
+
+    /** Returns the append times of the extents that overlap [from, to), in shard time, by their base offsets. */
+    public NavigableMap<Long, Long> appendMillis(PartitionId partition, long from, long to) {
+        NavigableMap<Long, Long> times = new TreeMap<>();
+        Boolean unused = source.read(partition, (rows, handle) -> {
+            ExtentRows.scan(rows, handle, from, extent -> {
+                times.put(extent.baseOffset(), extent.appendedMillis());
+                return extent.lastOffset() + 1 < to;
+            });
+            return true;
+        });
+        return times;
     }
 
     /** Returns the mark of a queue; null: the queue has no state on the partition. */

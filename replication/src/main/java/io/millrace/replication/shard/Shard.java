@@ -224,6 +224,15 @@ public final class Shard implements AutoCloseable {
         return TimeUnit.MICROSECONDS.toMillis(timeMicros());
     }
 
+    /** Returns the relation between shard time and this broker's wall clock. */
+    public ShardClock.Reading clockReading() {
+        ShardClock running = clock;
+        long now = nowMillis();
+        return running == null
+                ? new ShardClock.Reading(now, 0)
+                : running.read(TimeUnit.MILLISECONDS.toMicros(time.millis()));
+    }
+
     /** Converts a shard time to a date for people: see {@link ShardClock#date}. 0 stays 0. */
     public long date(long timeMicros) {
         ShardClock running = clock;

@@ -15,9 +15,12 @@ import org.jspecify.annotations.Nullable;
  * <p>A follower receives each T as it applies entries. When it becomes leader, it starts from the larger of two times:
  * the last T, and the T that it received plus the time since then by its own monotonic clock. So T may be late, but is
  * never early. While no broker runs, T does not advance. {@link #reached} makes up for that time, once a majority of
- * clocks confirms it.
+ * the brokers has measured it. Setting a wall clock does not move T: so records and messages do not expire early.
  */
 public final class ShardClock {
+    /** A wall clock that is ahead of T by no more than this counts as equal. */
+    private static final long TOLERANCE_MICROS = 2_000_000;
+
     private final LongSupplier nanos;
     private final long beginMicros;
     /** Difference between T and the monotonic clock, in microseconds. It never falls. */
@@ -33,6 +36,14 @@ public final class ShardClock {
      * {@code toMicros - fromMicros}.
      */
     private record CatchUp(long fromMicros, long toMicros) {}
+
+    /**
+     * The relation between T and this broker's wall clock at one moment.
+     *
+     * @param nowMillis T, with the part of an outage that it has yet to make up for
+     * @param wallAheadMillis how far the wall clock was set ahead of that; not negative
+     */
+    public record Reading(long nowMillis, long wallAheadMillis) {}
 
     /**
      * @param lastMicros T of the last applied entry; 0 or less: there is none yet
@@ -78,9 +89,24 @@ public final class ShardClock {
      * are written in between still get their true date. The difference of two dates is the time between them. Dates are
      * for display only: no decision depends on them.
      *
-     * @param wallMicros current time of the wall clock; used only until T has caught up
+     * @param wallMicros current time of the wall clock
      */
     public long date(long timeMicros, long wallMicros) {
+        return withOutage(timeMicros, wallMicros) + wallAheadMicros(wallMicros);
+    }
+
+    /** @param wallMicros current time of the wall clock */
+    public Reading read(long wallMicros) {
+        long now = caughtUp.get() == null ? Math.max(now(), wallMicros) : now();
+        return new Reading(now / 1_000, wallAheadMicros(wallMicros) / 1_000);
+    }
+
+    private long wallAheadMicros(long wallMicros) {
+        long difference = wallMicros - now();
+        return caughtUp.get() != null && difference > TOLERANCE_MICROS ? difference : 0;
+    }
+
+    private long withOutage(long timeMicros, long wallMicros) {
         if (timeMicros < beganMicros.get()) {
             return timeMicros;
         }

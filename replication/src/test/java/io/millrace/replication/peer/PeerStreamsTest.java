@@ -239,8 +239,8 @@ class PeerStreamsTest {
         TestBroker a = broker(1);
         TestBroker b = broker(2);
         pair(a, b);
-        a.streams.sayTime(1_800_000_000_123L);
-        await().until(() -> b.events.contains("time 1 1800000000123"));
+        a.streams.sayTime(1_800_000_000_123L, 1_700_000_000_456L);
+        await().until(() -> b.events.contains("time 1 1800000000123 1700000000456"));
     }
 
     @Test

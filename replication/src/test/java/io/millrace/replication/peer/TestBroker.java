@@ -218,8 +218,8 @@ public final class TestBroker implements PeerListener, AutoCloseable {
     }
 
     @Override
-    public void time(int broker, long wallMillis) {
-        events.add("time " + broker + " " + wallMillis);
+    public void time(int broker, long wallMillis, long steadyMillis) {
+        events.add("time " + broker + " " + wallMillis + " " + steadyMillis);
     }
 
     @Override

@@ -138,7 +138,7 @@ class CatchUpTest {
         public void full(int broker) {}
 
         @Override
-        public void time(int broker, long wallMillis) {}
+        public void time(int broker, long wallMillis, long steadyMillis) {}
 
         @Override
         public void connection(int broker, boolean isUp) {}

@@ -68,7 +68,7 @@ public final class TestCluster implements AutoCloseable {
                         public void full(int broker) {}
 
                         @Override
-                        public void time(int broker, long wallMillis) {}
+                        public void time(int broker, long wallMillis, long steadyMillis) {}
 
                         @Override
                         public void connection(int broker, boolean isUp) {}

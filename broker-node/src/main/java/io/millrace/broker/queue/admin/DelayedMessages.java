@@ -18,20 +18,20 @@ import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Delayed;
 import io.millrace.replication.state.queue.QueueResult;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Reschedules or cancels delayed messages on request of an operator. Thread safe; calls block for up to their deadline.
  */
 public record DelayedMessages(QueueAdmin admin) {
 
-    /**
-     * Changes the time at which a message is delivered, in microseconds of shard time. Faults: INVALID_REQUEST if it is
-     * too late.
-     */
-    public void postpone(Caller caller, String queue, int partition, long offset, long dueMicros, long deadlineNanos) {
-        change(caller, queue, partition, offset, dueMicros, false, deadlineNanos);
+    /** Delivers a message after a delay from now, in place of its time. Faults: INVALID_REQUEST if it is too late. */
+    public void postpone(
+            Caller caller, String queue, int partition, long offset, long delayMillis, long deadlineNanos) {
+        change(caller, queue, partition, offset, delayMillis, false, deadlineNanos);
     }
 
     /** Cancels the delivery of a message. Faults: INVALID_REQUEST if it is too late. */
@@ -44,25 +44,27 @@ public record DelayedMessages(QueueAdmin admin) {
             String queue,
             int partition,
             long offset,
-            long dueMicros,
+            long delayMillis,
             boolean isCancelled,
             long deadlineNanos) {
         caller.require(Operation.ALTER, Resource.queue(queue));
         Named known = admin.get(caller, queue);
         Shard shard = admin.replica(known, partition);
         PartitionId id = new PartitionId(known.topic().id(), partition);
-        LogRecord record = new RecordSource(
-                        new Partitions.Place(known.topic(), id, shard),
-                        known.queue().id())
-                .get(new TreeSet<>(Set.of(offset)))
-                .get(offset);
+        RecordSource source = new RecordSource(
+                new Partitions.Place(known.topic(), id, shard), known.queue().id());
+        LogRecord record = source.get(new TreeSet<>(Set.of(offset))).get(offset);
         if (record == null) {
             throw refused(queue, "There is no message at " + offset + " of partition " + partition + ".");
         }
-        MessageTerms terms = MessageTerms.of(record, known.queue().settings());
+        MessageTerms terms =
+                source.terms(List.of(record), known.queue().settings()).get(0);
         if (terms.dueMicros() == 0) {
             throw refused(queue, "The message at " + offset + " was not published for later.");
         }
+        long dueMicros = isCancelled
+                ? 0
+                : TimeUnit.MILLISECONDS.toMicros(shard.clockReading().nowMillis() + delayMillis);
         QueueChange.Postpone postpone =
                 new QueueChange.Postpone(new Delayed(offset, dueMicros, terms.facts()), terms.dueMicros(), isCancelled);
         QueueResult result = admin.execute(

@@ -7,6 +7,7 @@ import io.millrace.record.ReservedHeaders;
 import io.millrace.replication.state.queue.RecordFacts;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,23 +19,24 @@ public record MessageTerms(RecordFacts facts, long dueMicros) {
     /** The conditions of a record that cannot be read. */
     public static final MessageTerms NONE = new MessageTerms(RecordFacts.NONE, 0);
 
-    public static MessageTerms of(LogRecord record, QueueEntry.Settings settings) {
+    /** The year 2200. Later timestamps would overflow in nanoseconds. */
+    private static final long LAST_MILLIS = 7_258_118_400_000L;
+
+    /** @param publishMillis returns the shard time from which a record's deadlines count; called only if it has any */
+    static MessageTerms of(LogRecord record, QueueEntry.Settings settings, ToLongFunction<LogRecord> publishMillis) {
         Long key = settings.keyed() ? keyHash(record.key()) : null;
-        long ttlMillis = settings.limits().ttlMillis();
-        if (record.headers().isEmpty() && ttlMillis == 0) { // the common case
+        long queueTtl = settings.limits().ttlMillis();
+        if (record.headers().isEmpty() && queueTtl == 0) { // the common case
             return key == null ? NONE : new MessageTerms(new RecordFacts(key, 0, 0), 0);
         }
-        RecordFacts facts =
-                new RecordFacts(key, ReservedHeaders.priority(record.headers()), expiryMicros(record, ttlMillis));
-        long dueMillis = ReservedHeaders.dueMillis(record.timestamp(), record.headers());
-        return new MessageTerms(facts, TimeUnit.MILLISECONDS.toMicros(dueMillis));
-    }
-
-    /** Returns the earlier expiry of the record's own header and the queue's limit; 0: never. */
-    private static long expiryMicros(LogRecord record, long ttlMillis) {
-        long own = ReservedHeaders.expiryMillis(record.timestamp(), record.headers());
-        long expiry = ttlMillis == 0 ? own : Math.min(own, record.timestamp() + ttlMillis);
-        return expiry == Long.MAX_VALUE ? 0 : TimeUnit.MILLISECONDS.toMicros(expiry);
+        long ttl =
+                Math.min(ReservedHeaders.expiryMillis(0, record.headers()), queueTtl == 0 ? Long.MAX_VALUE : queueTtl);
+        boolean isDelayed = ReservedHeaders.dueMillis(1, record.headers()) > 0;
+        long start = ttl == Long.MAX_VALUE && !isDelayed ? 0 : Math.min(LAST_MILLIS, publishMillis.applyAsLong(record));
+        long expiry = ttl == Long.MAX_VALUE ? 0 : TimeUnit.MILLISECONDS.toMicros(start + ttl);
+        return new MessageTerms(
+                new RecordFacts(key, ReservedHeaders.priority(record.headers()), expiry),
+                TimeUnit.MILLISECONDS.toMicros(ReservedHeaders.dueMillis(start, record.headers())));
     }
 
     /**

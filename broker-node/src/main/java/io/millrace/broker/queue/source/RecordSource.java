@@ -1,5 +1,7 @@
 package io.millrace.broker.queue.source;
 
+import com.google.common.base.Suppliers;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,19 +30,26 @@ public record RecordSource(Place place, UUID queue) {
     private static final int READ_BYTES = 512 << 10;
 
     /** Reads the next unsettled records from an offset on, and which offsets among them are settled. */
-    public FoundRecords next(long after) {
+    public FoundRecords next(long after, QueueEntry.Settings settings) {
         // There may be many settled records: a purge settles all that waited.
         long from = place.shard().queues().firstUnsettled(place.id(), queue, after);
-        FoundRecords read = read(from);
+        FoundRecords read = read(from, settings);
         BitSet settled = read.next() == from
                 ? read.settled()
                 : place.shard().queues().settled(place.id(), queue, from, read.next());
         return new FoundRecords(
-                from, read.next(), read.isLast(), read.records(), read.holes(), read.unreadable(), settled);
+                from,
+                read.next(),
+                read.isLast(),
+                read.records(),
+                read.terms(),
+                read.holes(),
+                read.unreadable(),
+                settled);
     }
 
     /** Reads the next records from an offset on, without checking which are settled. */
-    public FoundRecords read(long from) {
+    public FoundRecords read(long from, QueueEntry.Settings settings) {
         List<LogRecord> records = new ArrayList<>();
         List<Range> holes = new ArrayList<>();
         List<Long> unreadable = new ArrayList<>();
@@ -58,7 +68,8 @@ public record RecordSource(Place place, UUID queue) {
         } catch (FaultException e) {
             next = skipped(e, from, holes, unreadable);
         }
-        return new FoundRecords(from, next, isLast || next == from, records, holes, unreadable, new BitSet());
+        return new FoundRecords(
+                from, next, isLast || next == from, records, terms(records, settings), holes, unreadable, new BitSet());
     }
 
     private long take(
@@ -118,12 +129,29 @@ public record RecordSource(Place place, UUID queue) {
         throw e;
     }
 
+    /** Returns the conditions of records, which are in offset order. */
+    public List<MessageTerms> terms(List<LogRecord> records, QueueEntry.Settings settings) {
+        Supplier<PublishTimes> times = Suppliers.memoize(() -> new PublishTimes(
+                place.shard()
+                        .queues()
+                        .appendMillis(
+                                place.id(),
+                                records.get(0).offset(),
+                                records.get(records.size() - 1).offset() + 1),
+                place.shard().clockReading(),
+                StrictQueues.areOn(place.topic())));
+        return records.stream()
+                .map(record ->
+                        MessageTerms.of(record, settings, one -> times.get().millis(one)))
+                .toList();
+    }
+
     /** Returns records by their offsets, without those that are deleted or damaged. */
     public Map<Long, LogRecord> get(NavigableSet<Long> offsets) {
         Map<Long, LogRecord> found = new HashMap<>();
         Long wanted = offsets.isEmpty() ? null : offsets.first();
         while (wanted != null) {
-            FoundRecords read = read(wanted);
+            FoundRecords read = read(wanted, QueueEntry.Settings.DEFAULT);
             for (LogRecord record : read.records()) {
                 if (offsets.contains(record.offset())) {
                     found.put(record.offset(), record);

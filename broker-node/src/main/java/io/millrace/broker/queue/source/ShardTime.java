@@ -1,6 +1,7 @@
 package io.millrace.broker.queue.source;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -9,16 +10,28 @@ import java.util.function.LongSupplier;
  * difference never falls, so the highest bound is used. Used by one thread.
  */
 public final class ShardTime {
+    private static final long UNKNOWN = Long.MIN_VALUE / 2;
+
     private final LongSupplier nanos;
-    private long aheadMicros = Long.MIN_VALUE / 2;
+    private long aheadMicros = UNKNOWN;
+    private LongConsumer onSkip = skippedNanos -> {};
 
     public ShardTime(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
-    /** Notes the time of an entry that was just applied. */
+    /** @param listener told by how many nanoseconds all earlier results of {@link #nanosAt} turn out to be late */
+    public void onSkip(LongConsumer listener) {
+        onSkip = listener;
+    }
+
+    /** Notes a time that the shard has reached, such as that of an entry that was just applied. */
     public void heard(long micros) {
-        aheadMicros = Math.max(aheadMicros, micros - TimeUnit.NANOSECONDS.toMicros(nanos.getAsLong()));
+        long before = aheadMicros;
+        aheadMicros = Math.max(before, micros - TimeUnit.NANOSECONDS.toMicros(nanos.getAsLong()));
+        if (before != UNKNOWN && aheadMicros > before) {
+            onSkip.accept(TimeUnit.MICROSECONDS.toNanos(aheadMicros - before));
+        }
     }
 
     /**

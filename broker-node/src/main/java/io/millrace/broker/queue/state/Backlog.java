@@ -46,6 +46,9 @@ public final class Backlog {
     /** The last time that a caller passed, if any. */
     private long lastNanos;
 
+    /** The sum of all {@link #skip skips}. The times of jobs are the caller's times plus this. */
+    private long skippedNanos;
+
     private boolean isAwake;
     private boolean isStrict;
     private int size;
@@ -59,6 +62,11 @@ public final class Backlog {
         this.nanosAt = nanosAt;
     }
 
+    /** Brings all due times and expiries forward, because shard time has made up for an outage. */
+    public void skip(long nanos) {
+        skippedNanos += nanos;
+    }
+
     /** From now on the highest priority always goes first. */
     public void strict() {
         isStrict = true;
@@ -70,7 +78,7 @@ public final class Backlog {
      * @param bytes the size of its value
      */
     public Job add(long offset, RecordFacts facts, int bytes, long dueNanos) {
-        return add(new Job(offset, facts, lane(facts), expiresNanos(facts), bytes, 0, 0, dueNanos));
+        return add(new Job(offset, facts, lane(facts), expiresNanos(facts), bytes, 0, 0, dueNanos + skippedNanos));
     }
 
     /**
@@ -80,7 +88,8 @@ public final class Backlog {
      * @param dueNanos the earliest time of delivery
      */
     public Job add(long offset, RecordFacts facts, int attempt, int failures, long dueNanos) {
-        return add(new Job(offset, facts, lane(facts), expiresNanos(facts), 0, attempt, failures, dueNanos));
+        return add(new Job(
+                offset, facts, lane(facts), expiresNanos(facts), 0, attempt, failures, dueNanos + skippedNanos));
     }
 
     private Job add(Job job) {
@@ -90,7 +99,7 @@ public final class Backlog {
     }
 
     private long expiresNanos(RecordFacts facts) {
-        return facts.expiresMicros() == 0 ? NEVER : nanosAt.applyAsLong(facts.expiresMicros());
+        return facts.expiresMicros() == 0 ? NEVER : nanosAt.applyAsLong(facts.expiresMicros()) + skippedNanos;
     }
 
     private @Nullable Lane lane(RecordFacts facts) {
@@ -124,7 +133,7 @@ public final class Backlog {
         wake(nowNanos);
         List<Job> over = new ArrayList<>();
         for (Job job : expiring) {
-            if (job.expiresNanos() - nowNanos > 0) {
+            if (job.expiresNanos() - lastNanos > 0) {
                 break;
             }
             over.add(job);
@@ -227,7 +236,7 @@ public final class Backlog {
 
     /** Returns when the next waiting record expires; {@link #NEVER}: none will. */
     public long nextExpiryNanos() {
-        return expiring.isEmpty() ? NEVER : expiring.first().expiresNanos();
+        return expiring.isEmpty() ? NEVER : expiring.first().expiresNanos() - skippedNanos;
     }
 
     /** Takes the next record, which counts as leased from now on; null: none is ready. */
@@ -267,9 +276,9 @@ public final class Backlog {
 
     /** Sets the current time. Records that are added from now on and are due by then are ready at once. */
     public void wake(long nowNanos) {
-        lastNanos = nowNanos;
+        lastNanos = nowNanos + skippedNanos;
         isAwake = true;
-        for (Job due = delayed.peek(); due != null && due.dueNanos() - nowNanos <= 0; due = delayed.peek()) {
+        for (Job due = delayed.peek(); due != null && due.dueNanos() - lastNanos <= 0; due = delayed.peek()) {
             delayed.poll();
             ready.add(due);
         }
@@ -283,7 +292,7 @@ public final class Backlog {
 
     /** Returns a leased record to the waiting ones. */
     public void back(Job job, int attempt, int failures, long dueNanos) {
-        job.returned(attempt, failures, dueNanos);
+        job.returned(attempt, failures, dueNanos + skippedNanos);
         out--;
         Lane lane = job.lane();
         if (lane != null) {
@@ -338,7 +347,7 @@ public final class Backlog {
     /** Returns when the next delayed record is due; {@link #NEVER}: none is known. */
     public long nextDueNanos() {
         Job next = delayed.peek();
-        return next == null ? NEVER : next.dueNanos();
+        return next == null ? NEVER : next.dueNanos() - skippedNanos;
     }
 
     /** Returns about how many records can be delivered now. */

@@ -71,7 +71,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -395,13 +394,12 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                     .asException();
         }
         if (isMoved) {
-            long dueMicros = TimeUnit.MILLISECONDS.toMicros(wallClock.millis() + request.getDelayMillis());
             delayed.postpone(
                     Callers.current(),
                     queue,
                     request.getPartition(),
                     request.getOffset(),
-                    dueMicros,
+                    request.getDelayMillis(),
                     deadlines.ofCall());
         } else {
             delayed.cancel(Callers.current(), queue, request.getPartition(), request.getOffset(), deadlines.ofCall());

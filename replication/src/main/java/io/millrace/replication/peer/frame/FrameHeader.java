@@ -13,6 +13,7 @@ import java.util.zip.CRC32C;
  * @param length of the payload in bytes
  * @param request number of a pull on its connection; the answer has the same number. In a ping: the sender's wall
  *     clock, or 0
+ * @param term in a ping: the sender's steady clock, or 0. Earlier releases send 0 and ignore it
  */
 public record FrameHeader(FrameKind kind, int length, long request, int shard, int crc, long term, long raftIndex) {
     public static final int BYTES = 44;
@@ -44,9 +45,9 @@ public record FrameHeader(FrameKind kind, int length, long request, int shard, i
         return new FrameHeader(FrameKind.PING, 0, 0, 0, 0, 0, 0);
     }
 
-    /** Returns a ping with the sender's wall clock; in other pings the field is 0. */
-    public static FrameHeader time(long wallMillis) {
-        return new FrameHeader(FrameKind.PING, 0, wallMillis, 0, 0, 0, 0);
+    /** Returns a ping with the sender's clocks; in other pings the fields are 0. */
+    public static FrameHeader time(long wallMillis, long steadyMillis) {
+        return new FrameHeader(FrameKind.PING, 0, wallMillis, 0, 0, steadyMillis, 0);
     }
 
     public static FrameHeader full() {

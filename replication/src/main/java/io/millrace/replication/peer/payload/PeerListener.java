@@ -39,8 +39,8 @@ public interface PeerListener {
     /** The disk of a peer is full. Repeated while this is the case. */
     void full(int broker);
 
-    /** Reports the wall clock of a peer, in milliseconds since the epoch. Called every second. */
-    void time(int broker, long wallMillis);
+    /** Reports the wall clock and the steady clock of a peer, in milliseconds since the epoch. Called every second. */
+    void time(int broker, long wallMillis, long steadyMillis);
 
     /** A stream to the peer was established. */
     void connected(int broker);
