@@ -135,6 +135,12 @@ public record ClassicGroups(
                 home, term, group.id(), name, members == null ? convert(home, group, deadlineNanos) : members);
     }
 
+    /** Returns whether a group exists and is a classic one. Faults: those of its home shard. */
+    public boolean exists(QualifiedName name) {
+        Group group = partitions.shard(partitions.home(name)).groups().get(name.key());
+        return group != null && group.kind() == Group.Kind.CLASSIC;
+    }
+
     /** Makes a group without members a classic one. */
     private MembersRow.Stored convert(Shard home, Group group, long deadlineNanos) {
         refuseNativeMembers(home, group, deadlineNanos);

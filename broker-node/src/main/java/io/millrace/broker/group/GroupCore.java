@@ -8,6 +8,7 @@ import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
@@ -59,7 +60,8 @@ public record GroupCore(
                 SESSION_TIMEOUT.toNanos(),
                 random);
         HomeGroups home = new HomeGroups(partitions);
-        GroupLook look = new GroupLook(partitions, home, commands, positions, coordinator, link, time, nanos);
+        GroupLook look = new GroupLook(
+                partitions, home, commands, positions, coordinator, link, new Semaphore(1, true), time, nanos);
         GroupAdmin admin = new GroupAdmin(partitions, home, look, commands, positions, coordinator, link, nanos);
         GroupExpiry expiry = new GroupExpiry(home, admin, time, nanos);
         commands.groupLimit().reclaimBy(expiry::reclaim);

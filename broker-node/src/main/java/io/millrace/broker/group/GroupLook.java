@@ -1,5 +1,6 @@
 package io.millrace.broker.group;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -20,6 +21,7 @@ import io.millrace.replication.state.Group;
 import io.millrace.replication.state.Ownership;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Subscription;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes groups whose home shards this broker leads. Thread safe; calls block for up to their deadline. Faults:
  * those of {@link HomeGroups}.
+ *
+ * @param listings limits the concurrent listings, each of which has all groups in memory
  */
 public record GroupLook(
         Partitions partitions,
@@ -45,6 +50,7 @@ public record GroupLook(
         GroupPositions positions,
         GroupCoordinator coordinator,
         ClassicLink classic,
+        Semaphore listings,
         InstantSource wallClock,
         LongSupplier nanos) {
     /** @param view null: the group has no members */
@@ -64,6 +70,19 @@ public record GroupLook(
 
     /** Returns the groups of the caller's namespace that this broker coordinates, sorted by name. */
     public List<GroupSummary> ledHere(Caller caller, long deadlineNanos) {
+        if (!Uninterruptibles.tryAcquireUninterruptibly(
+                listings, Duration.ofNanos(deadlineNanos - nanos.getAsLong()))) {
+            throw Fault.of(ErrorCode.OVERLOADED, "", "Too many clients list the groups at the same time. Try again.")
+                    .asException();
+        }
+        try {
+            return summaries(caller, deadlineNanos);
+        } finally {
+            listings.release();
+        }
+    }
+
+    private List<GroupSummary> summaries(Caller caller, long deadlineNanos) {
         return groups.all().stream()
                 .filter(known -> known.name().namespace().equals(caller.namespace()))
                 .filter(known -> caller.may(

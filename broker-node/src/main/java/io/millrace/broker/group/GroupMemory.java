@@ -2,10 +2,12 @@ package io.millrace.broker.group;
 
 import com.google.common.collect.MapMaker;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.admission.Admission;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -33,6 +35,9 @@ public final class GroupMemory {
 
     @GuardedBy("lock")
     private long usedBytes;
+
+    @GuardedBy("lock")
+    private long waitingBytes;
 
     @GuardedBy("lock")
     private long warnedAt;
@@ -64,6 +69,31 @@ public final class GroupMemory {
 
     public Account open() {
         return new Account();
+    }
+
+    /**
+     * Counts the bytes of a large request that waits for its group, or of a large response that waits for memory.
+     * Together they may have half as many bytes as the members.
+     *
+     * @param ended completes when the wait ends
+     * @throws FaultException OVERLOADED
+     */
+    public void holdUntil(CompletableFuture<?> ended, long bytes) {
+        if (bytes <= Admission.SMALL_BYTES) {
+            return;
+        }
+        synchronized (lock) {
+            if (waitingBytes > 0 && waitingBytes + bytes > maxBytes / 2) {
+                throw Fault.of(ErrorCode.OVERLOADED, "", "Too many large requests of groups are waiting. Try again.")
+                        .asException();
+            }
+            waitingBytes += bytes;
+        }
+        var unused = ended.whenComplete((value, failure) -> {
+            synchronized (lock) {
+                waitingBytes -= bytes;
+            }
+        });
     }
 
     /**

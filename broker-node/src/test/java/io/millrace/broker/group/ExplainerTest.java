@@ -110,6 +110,18 @@ class ExplainerTest {
     }
 
     @Test
+    void givesKafkasClientsAMinuteToCommit() {
+        SeatView owned = seat(ANN, true, false);
+        List<MemberView> members = group(owned, true, 0).members();
+        GroupView stable = new GroupView(members, List.of(owned), false, false);
+        assertThat(why(standing(5, 6, 30_000), owned, false, stable).reason()).isEqualTo(Reason.DELIVERING);
+        assertThat(why(standing(5, 6, 60_000), owned, false, stable).reason()).isEqualTo(Reason.OWNER_IDLE);
+        assertThat(why(standing(5, 6, 0), null, false, new GroupView(members, List.of(), false, true))
+                        .reason())
+                .isEqualTo(Reason.BEING_ASSIGNED);
+    }
+
+    @Test
     void saysWhoHoldsWhatAndForHowLong() {
         SeatView owned = seat(ANN, true, false);
         Explanation held = why(standing(5, 7, 0), owned, false, group(owned, true, 2));

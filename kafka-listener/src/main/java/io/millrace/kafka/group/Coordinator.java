@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * state machine. Thread safe; no method blocks.
  */
 public final class Coordinator implements ClassicLink.Coordinator {
+    /** The heap for an assignment in a request, without its bytes. */
+    private static final long ASSIGNMENT_BYTES = 128;
+
     private final ClassicGroups groups;
     private final CoordinatorThread thread;
     private final Executor blocking;
@@ -94,11 +97,11 @@ public final class Coordinator implements ClassicLink.Coordinator {
 
     /** As {@link #with}, for a request of a member. The group with the empty name can only store positions. */
     private <T> CompletableFuture<T> asMember(
-            Caller caller, String name, boolean create, Function<@Nullable RunningGroup, CompletableFuture<T>> event) {
+            Caller caller, String name, Function<@Nullable RunningGroup, CompletableFuture<T>> event) {
         return name.isEmpty()
                 ? CompletableFuture.failedFuture(
                         GroupName.invalid(caller.qualify(name)).asException())
-                : with(caller, Operation.READ, name, create, event);
+                : with(caller, Operation.READ, name, false, event);
     }
 
     /**
@@ -107,20 +110,47 @@ public final class Coordinator implements ClassicLink.Coordinator {
      * @param request receives the number of the request
      */
     public CompletableFuture<Action.Joined> join(ConnectionLogin login, String name, LongFunction<Join> request) {
-        return asMember(login.caller(), name, false, group -> {
-            if (group != null) {
-                return join(group, login, request);
-            }
-            Join first = request.apply(0);
-            short error = missing.joinError(first);
-            if (error != KafkaError.NONE) {
-                return CompletableFuture.completedFuture(
-                        Action.Joined.failed(0, error, first.member().id()));
-            }
-            groups.memory()
-                    .admit(login, RunningGroup.heapBytes(name) + missing.growth(first), GroupName.resource(name));
-            return running.with(login.caller().qualify(name), true, created -> join(present(created), login, request));
+        Join first = request.apply(0);
+        long bytes = first.member().heapBytes() + first.protocolType().length();
+        return counted(bytes, arrived -> {
+            Function<@Nullable RunningGroup, CompletableFuture<Action.Joined>> event = group -> {
+                arrived.run();
+                return join(present(group), login, request);
+            };
+            return asMember(
+                    login.caller(),
+                    name,
+                    group -> group != null ? event.apply(group) : create(login, name, first, event));
         });
+    }
+
+    /**
+     * Counts the bytes of a request until it has reached its group, which may have to be loaded first.
+     *
+     * @param request receives what it has to run on arrival
+     */
+    private <T> CompletableFuture<T> counted(long bytes, Function<Runnable, CompletableFuture<T>> request) {
+        CompletableFuture<Void> arrived = new CompletableFuture<>();
+        try {
+            groups.memory().holdUntil(arrived, bytes);
+        } catch (FaultException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        return request.apply(() -> arrived.complete(null)).whenComplete((value, failure) -> arrived.complete(null));
+    }
+
+    private CompletableFuture<Action.Joined> create(
+            ConnectionLogin login,
+            String name,
+            Join first,
+            Function<@Nullable RunningGroup, CompletableFuture<Action.Joined>> event) {
+        short error = missing.joinError(first);
+        if (error != KafkaError.NONE) {
+            return CompletableFuture.completedFuture(
+                    Action.Joined.failed(0, error, first.member().id()));
+        }
+        groups.memory().admit(login, RunningGroup.heapBytes(name) + missing.growth(first), GroupName.resource(name));
+        return running.with(login.caller().qualify(name), true, event);
     }
 
     private CompletableFuture<Action.Joined> join(
@@ -152,21 +182,29 @@ public final class Coordinator implements ClassicLink.Coordinator {
             String type,
             String protocol,
             Map<String, ByteString> assignments) {
-        return asMember(login.caller(), name, false, group -> {
-            if (group == null) {
-                return CompletableFuture.completedFuture(
-                        new Action.Synced(0, KafkaError.UNKNOWN_MEMBER_ID, "", "", ByteString.EMPTY));
-            }
-            admit(login, group, group.state.growth(member, assignments));
-            return group.sync(number -> group.state.sync(
-                    number, member, instance, generation, type, protocol, assignments, thread.nanos()));
-        });
+        long bytes = assignments.entrySet().stream()
+                .mapToLong(one -> ASSIGNMENT_BYTES
+                        + one.getKey().length()
+                        + one.getValue().size())
+                .sum();
+        return counted(
+                bytes,
+                arrived -> asMember(login.caller(), name, group -> {
+                    arrived.run();
+                    if (group == null) {
+                        return CompletableFuture.completedFuture(
+                                new Action.Synced(0, KafkaError.UNKNOWN_MEMBER_ID, "", "", ByteString.EMPTY));
+                    }
+                    admit(login, group, group.state.growth(member, assignments));
+                    return group.sync(number -> group.state.sync(
+                            number, member, instance, generation, type, protocol, assignments, thread.nanos()));
+                }));
     }
 
     /** Notes a heartbeat. Returns an error; 0: none. */
     public CompletableFuture<Short> heartbeat(
             ConnectionLogin login, String name, String member, String instance, int generation) {
-        return asMember(login.caller(), name, false, group -> {
+        return asMember(login.caller(), name, group -> {
             if (group == null) {
                 return CompletableFuture.completedFuture(KafkaError.UNKNOWN_MEMBER_ID);
             }
@@ -183,7 +221,7 @@ public final class Coordinator implements ClassicLink.Coordinator {
 
     /** Removes members. Returns an error for each; 0: none. If the group becomes empty, that is stored first. */
     public CompletableFuture<List<Short>> leave(Caller caller, String name, List<Leaving> leaving) {
-        return asMember(caller, name, false, group -> {
+        return asMember(caller, name, group -> {
             List<Short> errors = new ArrayList<>();
             for (Leaving one : leaving) {
                 errors.add(

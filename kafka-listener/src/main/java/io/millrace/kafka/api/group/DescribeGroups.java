@@ -2,6 +2,7 @@ package io.millrace.kafka.api.group;
 
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.GroupLook;
 import io.millrace.broker.group.GroupSummary;
 import io.millrace.broker.group.state.GroupView;
@@ -49,8 +50,7 @@ record DescribeGroups(KafkaCore core, Coordinator groups) implements Api.Handler
         }
         DescribedGroup group;
         try {
-            Coordinator.View view =
-                    Waiting.await(groups.view(call.caller(), name), GroupName.resource(name), deadline, core.nanos());
+            Coordinator.View view = view(call, name, deadline);
             group = view == null ? nativeGroup(call, name, deadline) : classic(call, name, view);
         } catch (FaultException e) {
             return new DescribedGroup().setGroupId(name).setErrorCode(GroupFaults.code(e));
@@ -58,6 +58,15 @@ record DescribeGroups(KafkaCore core, Coordinator groups) implements Api.Handler
         return withOperations && group.errorCode() == KafkaError.NONE
                 ? group.setAuthorizedOperations(AuthorizedOperations.ofGroup(call.caller(), name))
                 : group;
+    }
+
+    /** Returns a classic group; null: there is none. Names of other groups do not occupy the coordinator's thread. */
+    private Coordinator.@Nullable View view(Call call, String name, long deadline) {
+        ClassicGroups classic = core.core().groups().classic();
+        classic.check(call.caller(), Operation.DESCRIBE, name);
+        return classic.exists(call.caller().qualify(name))
+                ? Waiting.await(groups.view(call.caller(), name), GroupName.resource(name), deadline, core.nanos())
+                : null;
     }
 
     /** During a rebalance the protocol, the subscriptions and the assignments are about to change, and are omitted. */

@@ -247,6 +247,11 @@ class GroupHistoriesTest {
                 }
             }
             case 5 -> replaceCoordinator();
+            case 6 -> {
+                if (random.nextInt(4) == 0) {
+                    perform(group.reset(group.generation(), now));
+                }
+            }
             default -> {}
         }
         clients.removeIf(client -> !client.isAlive);
@@ -267,6 +272,7 @@ class GroupHistoriesTest {
         assertThat(group.state()).isEqualTo(clients.isEmpty() ? ClassicGroup.State.EMPTY : ClassicGroup.State.STABLE);
         assertThat(group.snapshot()).isEqualTo(stored);
         assertThat(stored.members()).hasSize(clients.size());
+        assertThat(group.heapBytes()).isEqualTo(new ClassicGroup(stored, LIMITS, now).heapBytes());
         List<Integer> read = new ArrayList<>();
         for (Client client : clients) {
             assertThat(client.generation).isEqualTo(stored.generation());

@@ -1,0 +1,32 @@
+package io.millrace.broker.group;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class GroupMemoryTest {
+    private static final int MIB = 1 << 20;
+
+    private final GroupMemory memory = new GroupMemory(32 * MIB, () -> 0);
+
+    @Test
+    void largeRequestsThatWaitAreLimited() {
+        CompletableFuture<Void> first = new CompletableFuture<>();
+        memory.holdUntil(first, 20 * MIB);
+        memory.holdUntil(new CompletableFuture<>(), 1000);
+        assertThatThrownBy(() -> memory.holdUntil(new CompletableFuture<>(), MIB))
+                .hasMessageContaining("large requests");
+
+        first.completeExceptionally(new IllegalStateException());
+        memory.holdUntil(new CompletableFuture<>(), 4 * MIB);
+        memory.holdUntil(new CompletableFuture<>(), 4 * MIB);
+    }
+
+    @Test
+    void aFullBrokerAdmitsOnlyMembersThatDoNotGrow() {
+        memory.open().settle(16 * MIB);
+        memory.admit(this, 0, "group/g");
+        assertThatThrownBy(() -> memory.admit(this, 1, "group/g")).hasMessageContaining("limits.bytes-in-flight");
+    }
+}

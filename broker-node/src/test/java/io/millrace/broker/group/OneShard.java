@@ -1,0 +1,111 @@
+package io.millrace.broker.group;
+
+import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.routing.Groups;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.name.Namespace;
+import io.millrace.replication.ShardConfig;
+import io.millrace.replication.ShardListener;
+import io.millrace.replication.local.LocalReplicatedLog;
+import io.millrace.replication.local.LocalReplicatedLog.Hook;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.storage.ShardLog;
+import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.index.MemoryPartitionIndex;
+import io.millrace.storage.log.LogConfig;
+import io.millrace.storage.log.ShardLogs;
+import io.millrace.time.Time;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The groups of a broker without front-ends, in formats 1. It has one data shard with one partition. */
+final class OneShard implements AutoCloseable {
+    static final int SHARD = 1;
+    static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
+
+    /** The time of the groups. It moves only when a test sets it. */
+    final AtomicLong nanos = new AtomicLong();
+
+    final long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    final Shard shard;
+    final GroupCore groups;
+    private final ShardCommands commands;
+    private final ShardLog log;
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+
+    OneShard(Path directory) {
+        MemoryPartitionIndex index = new MemoryPartitionIndex();
+        log = ShardLogs.open(
+                directory,
+                LogConfig.DEFAULT.withSizes(1 << 20, 64 << 10, 256 << 10),
+                DiskFiles.buffered(),
+                (what, cause) -> {
+                    throw new AssertionError(what, cause);
+                },
+                index.applied().logEnd());
+        Shard led =
+                new Shard(SHARD, log, index, ShardConfig.DEFAULT, Time.system(), System::nanoTime, ShardListener.NONE);
+        shard = led;
+        led.start(LocalReplicatedLog.open(log, led.machine(), 1, Hook.NONE));
+        Partitions partitions = new Partitions(
+                OneShard::image, id -> id == SHARD ? led : null, Routes.alone(1, id -> led.leadership()));
+        commands = ShardCommands.alone(partitions, 100, System::nanoTime);
+        Groups known = new Groups(partitions, commands, new Random(1));
+        groups = GroupCore.of(
+                partitions,
+                known,
+                new Fetches(partitions, known, System::nanoTime, thread, thread, Fetches.ReadListener.NONE),
+                commands,
+                thread,
+                Runnable::run,
+                0,
+                Time.of(InstantSource.system(), nanos::get),
+                System::nanoTime,
+                new Random(2));
+        execute(new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(PARTITION, 0, 0))));
+    }
+
+    void execute(ShardCommand command) {
+        commands.execute(SHARD, command, "test", deadline);
+    }
+
+    /** Creates a classic group. */
+    ClassicGroups.Opened open(String name) {
+        return Objects.requireNonNull(groups.classic().open(Namespace.DEFAULT.qualify(name), true, deadline));
+    }
+
+    void commit(ClassicGroups.Opened group) {
+        groups.classic()
+                .store(group, SHARD, 1, List.of(new ShardCommand.StoredPosition(PARTITION, 0, -1, "")), deadline);
+    }
+
+    private static ClusterImage image() {
+        return ((ClusterImage.Outcome.Changed) ClusterImage.EMPTY.form(
+                        new UUID(1, 1),
+                        List.of(
+                                new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),
+                                new ShardEntry(SHARD, ShardEntry.Kind.DATA, List.of(1)))))
+                .image();
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+        shard.close();
+        log.close();
+    }
+}
