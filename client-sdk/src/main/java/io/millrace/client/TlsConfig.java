@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param authorities {@code tls.authorities}: certificates of the authorities that issue the brokers' certificates; null:
  *     those that Java knows
  * @param certificate {@code tls.certificate}: of this client, for servers that request one; null: none
- * @param key {@code tls.key}: private key of the certificate: PKCS #8, not encrypted; null: none
+ * @param key {@code tls.key}: private key of the certificate: in PEM, not encrypted; null: none
  * @param serverName {@code tls.server-name}: a name in the brokers' certificates, for a client that connects to another
  *     one; empty: the name or address that it connects to
  */

@@ -18,44 +18,61 @@ import java.util.regex.Pattern;
 
 /** Reads and writes certificates and private keys in PEM. */
 public final class Pem {
-    private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
+    private static final Pattern BLOCK =
+            Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
     private static final String KEY = "PRIVATE KEY";
     private static final List<String> KEY_TYPES = List.of("EC", "RSA");
 
     private Pem() {}
 
-    /** Returns all certificates of a file, in its order; at least one. */
+    /** Returns all certificates of a file, in its order; at least one. The file may also contain a key. */
     public static List<X509Certificate> certificates(byte[] file) throws CertificateException {
-        Collection<? extends java.security.cert.Certificate> found =
-                CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(file));
+        String others = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1))
+                .replaceAll(
+                        block -> block.group(1).endsWith(KEY) || block.group(1).equals("EC PARAMETERS") ? "" : "$0");
+        Collection<? extends java.security.cert.Certificate> found = others.isBlank()
+                ? List.of()
+                : CertificateFactory.getInstance("X.509")
+                        .generateCertificates(new ByteArrayInputStream(others.getBytes(StandardCharsets.ISO_8859_1)));
         if (found.isEmpty()) {
             throw new CertificateException("it contains no certificate in PEM");
         }
         return found.stream().map(X509Certificate.class::cast).toList();
     }
 
-    /** Returns the first private key of a file: PKCS #8, not encrypted, of type EC or RSA. */
+    /** Returns the first private key of a file: PKCS #8, PKCS #1 or SEC1, not encrypted, of type EC or RSA. */
     public static PrivateKey key(byte[] file) throws GeneralSecurityException {
         Matcher blocks = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
         while (blocks.find()) {
-            if (blocks.group(1).equals(KEY)) {
-                return key(blocks.group(2));
-            }
             if (blocks.group(1).endsWith(KEY)) {
-                throw new InvalidKeySpecException("it contains an '" + blocks.group(1)
-                        + "'. Convert it: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
+                return key(pkcs8(blocks.group(1), blocks.group(2)));
             }
         }
         throw new InvalidKeySpecException("it contains no private key in PEM");
     }
 
-    private static PrivateKey key(String base64) throws GeneralSecurityException {
-        PKCS8EncodedKeySpec spec;
+    private static PKCS8EncodedKeySpec pkcs8(String type, String content) throws InvalidKeySpecException {
+        if (type.startsWith("ENCRYPTED") || content.contains("Proc-Type:")) {
+            throw new InvalidKeySpecException(
+                    "its private key is encrypted. Decrypt it: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
+        }
         try {
-            spec = new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(base64));
+            byte[] key = Base64.getMimeDecoder().decode(content);
+            return new PKCS8EncodedKeySpec(
+                    switch (type) {
+                        case KEY -> key;
+                        case "RSA " + KEY -> Pkcs8.ofPkcs1(key);
+                        case "EC " + KEY -> Pkcs8.ofSec1(key);
+                        default ->
+                            throw new InvalidKeySpecException(
+                                    "it contains an '" + type + "', which is neither an EC nor an RSA key in PEM");
+                    });
         } catch (IllegalArgumentException e) {
             throw new InvalidKeySpecException("its private key is damaged", e);
         }
+    }
+
+    private static PrivateKey key(PKCS8EncodedKeySpec spec) throws GeneralSecurityException {
         InvalidKeySpecException neither =
                 new InvalidKeySpecException("its private key is neither an EC nor an RSA key");
         for (String type : KEY_TYPES) {

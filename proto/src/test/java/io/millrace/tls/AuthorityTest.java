@@ -66,8 +66,8 @@ final class AuthorityTest {
     @Test
     void saysHowToConvertAKeyOfAnotherForm() {
         assertThatExceptionOfType(GeneralSecurityException.class)
-                .isThrownBy(
-                        () -> Pem.key(bytes("-----BEGIN RSA PRIVATE KEY-----\nAAAA\n-----END RSA PRIVATE KEY-----\n")))
+                .isThrownBy(() -> Pem.key(
+                        bytes("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n")))
                 .withMessageContaining("openssl pkcs8");
     }
 
