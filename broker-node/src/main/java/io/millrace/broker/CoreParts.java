@@ -22,6 +22,7 @@ import io.millrace.broker.login.AuditLog;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.PasswordChecks;
+import io.millrace.broker.login.QueueStorage;
 import io.millrace.broker.login.ScramUsers;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.member.Membership;
@@ -193,7 +194,8 @@ final class CoreParts {
         var unused = pools.timers().scheduleWithFixedDelay(audit::writeRepeats, 1, 1, TimeUnit.SECONDS);
         UnreadyClients unready = new UnreadyClients(config.tls().security(), environment.time());
         BrokerMetrics.unready(metrics, unready);
-        Access access = new Access(() -> view.image().access(), unready.counting(audit));
+        Access access =
+                new Access(() -> view.image().access(), new QueueStorage(view::image)::queues, unready.counting(audit));
         PasswordChecks passwords = new PasswordChecks(pools.passwords());
         AccessAdmin admin = new AccessAdmin(shared, environment.time(), secrets);
         Logins logins = new Logins(
@@ -205,6 +207,10 @@ final class CoreParts {
                 audit,
                 environment.time(),
                 config.oidc());
+        metrics.counter(
+                "millrace.oidc.key.failures",
+                "Times that the keys of the identity provider could not be read, since the start",
+                logins::keyFailures);
         return new Core(
                 shared,
                 partitions,

@@ -140,6 +140,7 @@ final class LoginTest {
         var unused = secured.access(token)
                 .alterUser(AlterUserRequest.newBuilder()
                         .setName("cat")
+                        .setCurrentPassword(PASSWORD)
                         .setPassword("another long password")
                         .build());
         assertThat(refusal(() -> secured.access(token).whoAmI(WhoAmIRequest.getDefaultInstance())))

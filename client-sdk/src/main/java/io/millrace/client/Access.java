@@ -66,6 +66,7 @@ public final class Access {
      *
      * @param tokens the number of its tokens, logins included
      * @param namespace of its clients that name none. A new user has that of the client that creates it
+     * @param isDisabled it cannot log in
      */
     public record User(
             String name,
@@ -74,7 +75,20 @@ public final class Access {
             boolean isAdministrator,
             boolean hasPassword,
             int tokens,
-            String namespace) {}
+            String namespace,
+            boolean isDisabled) {
+        /** Creates a user that is not disabled. */
+        public User(
+                String name,
+                Method method,
+                List<String> roles,
+                boolean isAdministrator,
+                boolean hasPassword,
+                int tokens,
+                String namespace) {
+            this(name, method, roles, isAdministrator, hasPassword, tokens, namespace, false);
+        }
+    }
 
     /** @param isLogin whether a login created it */
     public record Token(String id, String user, String name, boolean isLogin, Instant created, Instant expires) {}
@@ -188,13 +202,23 @@ public final class Access {
                 .getUser());
     }
 
-    /** Sets a new password, which ends the user's logins but not its other tokens. */
+    /** Sets a new password, as an administrator. It ends the user's logins, but not its other tokens. */
     public void changePassword(String user, String password) {
+        changePassword(user, password, "");
+    }
+
+    /**
+     * Does the same for a user that changes its own password.
+     *
+     * @param currentPassword that of this client's user
+     */
+    public void changePassword(String user, String password, String currentPassword) {
         brokers.call(
                 AccessCalls.ALTER_USER,
                 AlterUserRequest.newBuilder()
                         .setName(user)
                         .setPassword(password)
+                        .setCurrentPassword(currentPassword)
                         .build());
     }
 
@@ -240,7 +264,18 @@ public final class Access {
                 .getUser());
     }
 
-    /** Deletes a user with its tokens and its rules. */
+    /** Disables or enables a user. A disabled one cannot log in, and its streams end. Its tokens and rules are kept. */
+    public User setDisabled(String user, boolean isDisabled) {
+        return AccessWire.user(brokers.call(
+                        AccessCalls.ALTER_USER,
+                        AlterUserRequest.newBuilder()
+                                .setName(user)
+                                .setDisabled(isDisabled)
+                                .build())
+                .getUser());
+    }
+
+    /** Deletes a user with its tokens and its ALLOW rules. Its DENY rules and the revocation of its certificates stay. */
     public void deleteUser(String name) {
         brokers.call(
                 AccessCalls.DELETE_USER,
@@ -254,18 +289,29 @@ public final class Access {
     }
 
     /**
-     * Creates a token for a program.
+     * Creates a token for a program. Unless this client's user is an administrator, the token expires and is revoked with
+     * the token of this client.
      *
      * @param user empty: the user of this client
      * @param name a text for people
      */
     public Login createToken(String user, String name, Duration lifetime) {
+        return createToken(user, name, lifetime, "");
+    }
+
+    /**
+     * Creates a token that is independent of the token of this client.
+     *
+     * @param currentPassword that of this client's user
+     */
+    public Login createToken(String user, String name, Duration lifetime, String currentPassword) {
         var response = brokers.call(
                 AccessCalls.CREATE_TOKEN,
                 CreateTokenRequest.newBuilder()
                         .setUser(user)
                         .setName(name)
                         .setLifetimeMillis(lifetime.toMillis())
+                        .setCurrentPassword(currentPassword)
                         .build());
         return new Login(
                 response.getText(), Instant.ofEpochMilli(response.getToken().getExpiresMillis()));

@@ -23,7 +23,8 @@ final class AccessWire {
                 user.getAdministrator(),
                 user.getHasPassword(),
                 user.getTokens(),
-                user.getNamespace());
+                user.getNamespace(),
+                user.getDisabled());
     }
 
     static LoginMethod method(Access.Method method) {

@@ -100,6 +100,26 @@ final class LoginTest {
     }
 
     @Test
+    void aPasswordMayBeginAsATokenDoes() throws Exception {
+        var unused = secured.access.createUser("liz", "mlr_is my password", List.of(), false);
+        assertThat(topics(secured.client("PLAIN", "liz", "mlr_is my password"))).isEmpty();
+        assertThatThrownBy(() -> secured.access.changePassword("liz", secured.token("liz")))
+                .hasMessageContaining("the form of a token");
+    }
+
+    @Test
+    void aDisabledUserIsRefusedByEveryMechanism() throws Exception {
+        secured.user("dan", false);
+        assertThat(topics(secured.client("PLAIN", "dan", SecuredKafka.PASSWORD)))
+                .isEmpty();
+        var unused = secured.access.setDisabled("dan", true);
+        for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256")) {
+            assertThat(refusal(secured.client(mechanism, "dan", SecuredKafka.PASSWORD)))
+                    .contains("The login was refused");
+        }
+    }
+
+    @Test
     void rulesApply() throws Exception {
         try (Admin admin = Admin.create(secured.client("PLAIN", ANN, SecuredKafka.PASSWORD))) {
             admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1)))

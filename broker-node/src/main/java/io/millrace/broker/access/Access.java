@@ -2,6 +2,10 @@ package io.millrace.broker.access;
 
 import io.millrace.broker.access.Rules.Decision;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -9,11 +13,20 @@ import org.jspecify.annotations.Nullable;
  * Decides what the users of a cluster may do, by the newest users and rules. Thread safe.
  *
  * @param image the newest users and rules
+ * @param storedQueues returns the queues for whose messages the broker has created a topic; empty for other topics
  * @param audit receives refusals and changes
  */
-public record Access(Supplier<AccessImage> image, Audit audit) {
+public record Access(Supplier<AccessImage> image, Function<QualifiedName, List<String>> storedQueues, Audit audit) {
     /** The user name of the administrator on the broker's own machine. No stored user can have it. */
     public static final String LOCAL_ADMINISTRATOR = "(local administrator)";
+
+    /** The names of the topics that the broker creates for the queues of RabbitMQ's clients begin with this. */
+    public static final String STORAGE_PREFIX = "amqp-";
+
+    /** Creates the decisions for a cluster without topics. */
+    public Access(Supplier<AccessImage> image, Audit audit) {
+        this(image, topic -> List.of(), audit);
+    }
 
     /** Returns whether the caller may do this, and why. Administrators need no rule, and none applies to them. */
     public Decision decide(Caller caller, Operation operation, Resource resource) {
@@ -25,9 +38,28 @@ public record Access(Supplier<AccessImage> image, Audit audit) {
         if (user == null) {
             return Decision.NONE;
         }
-        return user.isAdministrator()
-                ? Decision.ADMINISTRATOR
-                : current.rules().decide(user.subjects(), caller.address(), operation, caller.namespace(), resource);
+        if (user.isAdministrator()) {
+            return Decision.ADMINISTRATOR;
+        }
+        Set<String> subjects = user.subjects();
+        Decision decision = current.rules().decide(subjects, caller.address(), operation, caller.namespace(), resource);
+        if (!decision.isAllowed() || resource.kind() != Resource.Kind.TOPIC) {
+            return decision;
+        }
+        // Rules for topics are also those for exchanges, so a wide one does not open the messages of a queue.
+        for (String queue : storedQueues.apply(caller.qualify(resource.name()))) {
+            Decision onQueue = current.rules()
+                    .decide(subjects, caller.address(), operation.onQueue(), caller.namespace(), Resource.queue(queue));
+            if (!onQueue.isAllowed() && (onQueue.decisive() != null || !namesStorage(decision.decisive()))) {
+                return onQueue;
+            }
+        }
+        return decision;
+    }
+
+    /** Whether a rule was written for the topics of queues, and not only matches them. */
+    private static boolean namesStorage(@Nullable Rule rule) {
+        return rule != null && rule.kind() == Resource.Kind.TOPIC && rule.name().startsWith(STORAGE_PREFIX);
     }
 
     /**
@@ -53,7 +85,9 @@ public record Access(Supplier<AccessImage> image, Audit audit) {
     }
 
     private static @Nullable User user(Caller caller, AccessImage current) {
-        return caller.login().credential().user(caller.user(), current);
+        return current.isDisabled(caller.user())
+                ? null
+                : caller.login().credential().user(caller.user(), current);
     }
 
     boolean isAdministrator(Caller caller) {

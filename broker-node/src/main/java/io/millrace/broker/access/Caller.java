@@ -4,7 +4,6 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,7 +95,7 @@ public record Caller(
      */
     public Change change(Operation operation, Resource resource) {
         check(operation, resource);
-        return new Change(this, operation, resource, List.of(""));
+        return new Change(this, operation, resource);
     }
 
     /**
@@ -160,7 +159,7 @@ public record Caller(
             throw Fault.of(ErrorCode.NOT_AUTHORIZED, resource.path(), "Only administrators may do this.")
                     .asException();
         }
-        return new Change(this, operation, resource, List.of(""));
+        return new Change(this, operation, resource);
     }
 
     public boolean isAdministrator() {

@@ -9,6 +9,7 @@ import io.millrace.error.FaultException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,15 +20,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Change {
     private final Caller caller;
-    private final Operation operation;
-    private final Resource resource;
-    private final List<String> details;
+    private final List<Part> parts;
 
-    Change(Caller caller, Operation operation, Resource resource, List<String> details) {
+    /** One line of the audit log. */
+    private record Part(Operation operation, Resource resource, String detail) {}
+
+    Change(Caller caller, Operation operation, Resource resource) {
+        this(caller, List.of(new Part(operation, resource, "")));
+    }
+
+    private Change(Caller caller, List<Part> parts) {
         this.caller = caller;
-        this.operation = operation;
-        this.resource = resource;
-        this.details = details;
+        this.parts = parts;
     }
 
     /** Returns the change with a description of its content, which must contain no secret. */
@@ -36,8 +40,19 @@ public final class Change {
     }
 
     /** Returns the change with several parts, each of which gets a line of its own. */
-    public Change withEach(List<String> parts) {
-        return new Change(caller, operation, resource, List.copyOf(parts));
+    public Change withEach(List<String> details) {
+        return new Change(
+                caller,
+                parts.stream()
+                        .flatMap(
+                                part -> details.stream().map(each -> new Part(part.operation(), part.resource(), each)))
+                        .toList());
+    }
+
+    /** Returns this change and another one of the same caller as one, which has one result. */
+    public Change and(Change other) {
+        return new Change(
+                caller, Stream.concat(parts.stream(), other.parts.stream()).toList());
     }
 
     /** Makes the change on this thread. */
@@ -77,8 +92,8 @@ public final class Change {
             outcome = fault != null && mayHaveEffect(fault) ? Outcome.UNKNOWN : Outcome.FAILED;
             error = fault == null ? "" : fault.code().name();
         }
-        for (String detail : details) {
-            caller.report(operation, resource, new Audit.Result(outcome, detail, error));
+        for (Part part : parts) {
+            caller.report(part.operation(), part.resource(), new Audit.Result(outcome, part.detail(), error));
         }
     }
 

@@ -9,9 +9,14 @@ import org.jspecify.annotations.Nullable;
 /** What proves the user name of a client, and how long it counts. Immutable and pure. */
 public sealed interface Credential {
     /** Whether the proof still counts, by the newest users and tokens. */
-    boolean isValid(String user, AccessImage image, long nowMillis);
+    default boolean isValid(String user, AccessImage image, long nowMillis) {
+        return nowMillis < endMillis() && !image.isDisabled(user) && proves(user, image);
+    }
 
-    /** Whether the proof ended before it expired: its user, password, token or certificate was removed. */
+    /** Whether the proof matches the newest users and tokens, regardless of its expiry. */
+    boolean proves(String user, AccessImage image);
+
+    /** Whether the proof ended before it expired: its user, password, token or certificate was removed, or its user disabled. */
     default boolean isRevoked(String user, AccessImage image, long nowMillis) {
         return nowMillis < endMillis() && !isValid(user, image, nowMillis);
     }
@@ -55,7 +60,7 @@ public sealed interface Credential {
         }
 
         @Override
-        public boolean isValid(String user, AccessImage image, long nowMillis) {
+        public boolean proves(String user, AccessImage image) {
             return true;
         }
     }
@@ -68,8 +73,8 @@ public sealed interface Credential {
         }
 
         @Override
-        public boolean isValid(String user, AccessImage image, long nowMillis) {
-            return nowMillis < endMillis && image.tokens().containsKey(token);
+        public boolean proves(String user, AccessImage image) {
+            return image.tokens().containsKey(token);
         }
     }
 
@@ -81,7 +86,7 @@ public sealed interface Credential {
         }
 
         @Override
-        public boolean isValid(String user, AccessImage image, long nowMillis) {
+        public boolean proves(String user, AccessImage image) {
             User known = image.user(user);
             return known != null && known.verifiers().equals(verifiers);
         }
@@ -99,12 +104,11 @@ public sealed interface Credential {
         }
 
         @Override
-        public boolean isValid(String user, AccessImage image, long nowMillis) {
+        public boolean proves(String user, AccessImage image) {
             User known = image.user(user);
             return known != null
                     && known.method() == User.Method.CERTIFICATE
-                    && beginMillis >= known.certificatesSinceMillis()
-                    && nowMillis < endMillis;
+                    && beginMillis >= known.certificatesSinceMillis();
         }
     }
 
@@ -124,8 +128,8 @@ public sealed interface Credential {
         }
 
         @Override
-        public boolean isValid(String user, AccessImage image, long nowMillis) {
-            return nowMillis < endMillis && user(user, image) != null;
+        public boolean proves(String user, AccessImage image) {
+            return user(user, image) != null;
         }
 
         @Override

@@ -22,6 +22,15 @@ public enum Operation {
         };
     }
 
+    /** Returns the operation on a queue that corresponds to this one on its topic. */
+    Operation onQueue() {
+        return switch (this) {
+            case DESCRIBE_CONFIGS -> DESCRIBE;
+            case ALTER_CONFIGS -> ALTER;
+            default -> this;
+        };
+    }
+
     /** Whether a rule that allows this operation also allows the other one. */
     boolean includes(Operation other) {
         return this == other

@@ -1,7 +1,9 @@
 package io.millrace.broker.access;
 
+import com.google.common.base.Ascii;
 import com.google.common.net.InetAddresses;
 import io.millrace.broker.name.Namespace;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -27,9 +29,13 @@ public record Rule(
         implements Comparable<Rule> {
     public static final String ANY = "*";
 
-    private static final Pattern SUBJECT = Pattern.compile("\\*|(user|role):" + User.NAME);
+    /** The longest name of any resource: that of a group, which is a string of Kafka's protocol. */
+    public static final int MAX_NAME_BYTES = Short.MAX_VALUE;
+
+    private static final int MAX_SHOWN = 300;
     private static final Pattern ADDRESS = Pattern.compile("\\*|[0-9a-fA-F:.]{2,45}");
-    private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]{0,249}");
+    private static final Pattern PLAIN_SUBJECT = Pattern.compile("\\*|(user|role):" + User.PLAIN_NAME);
+    private static final Pattern PLAIN_NAME = Pattern.compile("[a-zA-Z0-9._-]{0,249}");
 
     private static final Comparator<Rule> ORDER = Comparator.comparing(Rule::namespace)
             .thenComparing(Rule::subject)
@@ -62,23 +68,50 @@ public record Rule(
         this(effect, subject, address, Namespace.DEFAULT, kind, name, isPrefix, operation);
     }
 
-    /** Returns why there must not be such a rule; null: it may be stored. */
+    Rule withSubject(String other) {
+        return new Rule(effect, other, address, namespace, kind, name, isPrefix, operation);
+    }
+
+    /** Whether formats 2 can store this rule. */
+    public boolean fitsSecondFormats() {
+        return PLAIN_SUBJECT.matcher(subject).matches()
+                && PLAIN_NAME.matcher(name).matches();
+    }
+
+    /** Returns why such a rule must not be added; null: it may. */
     public @Nullable String fault() {
-        if (!SUBJECT.matcher(subject).matches()) {
-            return "A rule is for user:NAME, role:NAME or *, not for '" + subject + "'.";
+        return address.equals(ANY) || InetAddresses.isInetAddress(address) ? formatFault() : addressFault();
+    }
+
+    private String addressFault() {
+        return "The address of a rule is an IP address or *, not '" + shown(address) + "'.";
+    }
+
+    private static String shown(String text) {
+        return Ascii.truncate(text, MAX_SHOWN, "...").replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", "?");
+    }
+
+    /**
+     * Returns why the metadata cannot contain such a rule; null: it can. Replicas decide by it, also for the entries of
+     * earlier releases, which accepted some addresses that no client has.
+     */
+    public @Nullable String formatFault() {
+        boolean isNamed = subject.startsWith("user:") || subject.startsWith("role:");
+        if (!subject.equals(ANY) && !(isNamed && User.isExternalName(subject.substring(subject.indexOf(':') + 1)))) {
+            return "A rule is for user:NAME, role:NAME or *, not for '" + shown(subject) + "'.";
         }
         if (!ADDRESS.matcher(address).matches()) {
-            return "The address of a rule is an IP address or *, not '" + address + "'.";
+            return addressFault();
         }
         if (namespace.nameFault() != null || (kind == Resource.Kind.NAMESPACE && isPrefix)) {
             return "A rule is for one namespace, by its full name.";
         }
-        if (kind == Resource.Kind.CLUSTER
-                ? !name.isEmpty() || isPrefix
-                : !NAME.matcher(name).matches()) {
-            return kind == Resource.Kind.CLUSTER
-                    ? "A rule for the cluster has no name."
-                    : "The name in a rule has at most 249 of the characters a-z A-Z 0-9 . _ -, not '" + name + "'.";
+        if (kind == Resource.Kind.CLUSTER && (!name.isEmpty() || isPrefix)) {
+            return "A rule for the cluster has no name.";
+        }
+        if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES || !User.isPrintable(name)) {
+            return "The name in a rule has at most " + MAX_NAME_BYTES
+                    + " bytes in UTF-8 and no control characters, not '" + shown(name) + "'.";
         }
         return name.isEmpty() && !isPrefix && kind != Resource.Kind.CLUSTER
                 ? "A rule for a " + kind.word() + " needs a name or a prefix."

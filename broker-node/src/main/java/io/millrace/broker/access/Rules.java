@@ -29,7 +29,7 @@ public final class Rules {
     /**
      * The answer to a question.
      *
-     * @param decisive the rule that allows or denies the operation; null: there is none, so it is refused
+     * @param decisive the rule that denies the operation, else the most specific one that allows it; null: there is none, so it is refused
      */
     public record Decision(boolean isAllowed, @Nullable Rule decisive) {
         static final Decision ADMINISTRATOR = new Decision(true, null);

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param verifiers empty: the user has no password, only tokens
  * @param certificatesSinceMillis certificates whose validity begins earlier are revoked
  * @param namespace of the calls and connections that name none
+ * @param isDisabled no credential of the user is valid
  */
 public record User(
         String name,
@@ -23,10 +24,16 @@ public record User(
         boolean isAdministrator,
         List<ScramVerifier> verifiers,
         long certificatesSinceMillis,
-        Namespace namespace) {
-    static final String NAME = "[A-Za-z0-9][A-Za-z0-9._@+=-]{0,127}";
+        Namespace namespace,
+        boolean isDisabled) {
+    /** The names that formats 2 can store, and those of users with a password. */
+    static final String PLAIN_NAME = "[A-Za-z0-9][A-Za-z0-9._@+=-]{0,127}";
 
-    private static final Pattern LEGAL = Pattern.compile(NAME);
+    /** The limit of OpenID Connect for a subject. */
+    static final int MAX_EXTERNAL_NAME = 255;
+
+    private static final Pattern PLAIN = Pattern.compile(PLAIN_NAME);
+    private static final Pattern PRINTABLE = Pattern.compile("[^\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]*");
     private static final int MAX_ROLES = 100;
 
     /** The names are part of the storage format. */
@@ -42,25 +49,57 @@ public record User(
         this(name, method, roles, isAdministrator, verifiers, 0, Namespace.DEFAULT);
     }
 
+    /** Creates a user that is not disabled. */
+    public User(
+            String name,
+            Method method,
+            Set<String> roles,
+            boolean isAdministrator,
+            List<ScramVerifier> verifiers,
+            long certificatesSinceMillis,
+            Namespace namespace) {
+        this(name, method, roles, isAdministrator, verifiers, certificatesSinceMillis, namespace, false);
+    }
+
     public User {
         roles = Set.copyOf(roles);
         verifiers = List.copyOf(verifiers);
     }
 
-    /** Whether a user can have this name. */
-    public static boolean isName(String text) {
-        return LEGAL.matcher(text).matches();
+    /** Whether an identity provider or a certificate can give a user or a role this name. */
+    public static boolean isExternalName(String text) {
+        return !text.isEmpty()
+                && text.length() <= MAX_EXTERNAL_NAME
+                && isPrintable(text)
+                && !text.equals(Rule.ANY)
+                && !text.equals(Access.LOCAL_ADMINISTRATOR);
+    }
+
+    /** Control characters could forge lines of a log. */
+    static boolean isPrintable(String text) {
+        return PRINTABLE.matcher(text).matches();
+    }
+
+    /** Whether formats 2 can store this user. */
+    public boolean fitsSecondFormats() {
+        return !isDisabled
+                && PLAIN.matcher(name).matches()
+                && roles.stream().allMatch(role -> PLAIN.matcher(role).matches());
     }
 
     /** Returns why there must not be such a user; null: it may be stored. */
     public @Nullable String fault() {
-        if (!LEGAL.matcher(name).matches()) {
+        if (method == Method.PASSWORD && !PLAIN.matcher(name).matches()) {
             return "A user's name has 1 to 128 of the characters a-z A-Z 0-9 . _ @ + = -, and begins with a letter or"
                     + " digit.";
         }
-        if (roles.size() > MAX_ROLES
-                || !roles.stream().allMatch(role -> LEGAL.matcher(role).matches())) {
-            return "A user has at most " + MAX_ROLES + " roles, whose names follow the rules for names of users.";
+        if (!isExternalName(name)) {
+            return "The name of a user with a certificate or an identity provider has 1 to " + MAX_EXTERNAL_NAME
+                    + " printable characters, and is not *.";
+        }
+        if (roles.size() > MAX_ROLES || !roles.stream().allMatch(User::isExternalName)) {
+            return "A user has at most " + MAX_ROLES + " roles. The name of each has 1 to " + MAX_EXTERNAL_NAME
+                    + " printable characters, and is not *.";
         }
         return method != Method.PASSWORD && !verifiers.isEmpty()
                 ? "Only a user with the login method password has one."

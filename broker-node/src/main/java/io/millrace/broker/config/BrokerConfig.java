@@ -149,8 +149,14 @@ public record BrokerConfig(
      * @param adminRole empty: no token makes its user an administrator
      */
     public record Oidc(
-            String issuer, String audience, URI keys, String userClaim, String rolesClaim, String adminRole) {
-        public static final Oidc NONE = new Oidc("", "", URI.create(""), "", "", "");
+            String issuer,
+            String audience,
+            URI keys,
+            @Nullable Path authorities,
+            String userClaim,
+            String rolesClaim,
+            String adminRole) {
+        public static final Oidc NONE = new Oidc("", "", URI.create(""), null, "", "", "");
 
         public boolean isOn() {
             return !issuer.isEmpty();

@@ -263,13 +263,19 @@ public final class ConfigLoader {
         if (audience.isEmpty()) {
             throw Settings.OIDC_AUDIENCE.refused("is empty, so tokens for other programs would be logins here");
         }
+        String authorities = value(Settings.OIDC_AUTHORITIES);
         return new BrokerConfig.Oidc(
                 issuer,
                 audience,
                 keys(value(Settings.OIDC_KEYS)),
+                authorities.isEmpty() ? null : absolute(authorities),
                 value(Settings.OIDC_USER_CLAIM),
                 value(Settings.OIDC_ROLES_CLAIM),
                 value(Settings.OIDC_ADMIN_ROLE));
+    }
+
+    private Path absolute(String file) {
+        return (folder == null ? Path.of(file) : folder.resolve(file)).toAbsolutePath();
     }
 
     /** Plain http would let the network choose the keys. */
@@ -278,10 +284,7 @@ public final class ConfigLoader {
             throw Settings.OIDC_KEYS.refused("is empty");
         }
         if (!place.contains("://")) {
-            Path file = Path.of(place);
-            return (folder == null ? file : folder.resolve(file))
-                    .toAbsolutePath()
-                    .toUri();
+            return absolute(place).toUri();
         }
         try {
             URI address = new URI(place);

@@ -317,7 +317,7 @@ public final class Settings {
     public static final Setting<String> TLS_KEY = Setting.text(
             "tls.key",
             "tls/broker.key",
-            "Private key of the certificate: PKCS #8 in PEM, not encrypted. Other users of the machine must not be able"
+            "Private key of the certificate, in PEM and not encrypted. Other users of the machine must not be able"
                     + " to read it.");
     public static final Setting<String> TLS_AUTHORITIES = Setting.text(
             "tls.authorities",
@@ -339,10 +339,16 @@ public final class Settings {
             "oidc.keys",
             "",
             "Public keys of the identity provider (JWKS): a file or an https address. Required with oidc.issuer.");
+    public static final Setting<String> OIDC_AUTHORITIES = Setting.text(
+            "oidc.authorities",
+            "",
+            "CA certificates, in PEM, for an https address in oidc.keys. Empty: those that Java trusts.");
     public static final Setting<String> OIDC_USER_CLAIM =
             Setting.text("oidc.user-claim", "sub", "Claim with the name of the user.");
-    public static final Setting<String> OIDC_ROLES_CLAIM =
-            Setting.text("oidc.roles-claim", "groups", "Claim with the roles of the user.");
+    public static final Setting<String> OIDC_ROLES_CLAIM = Setting.text(
+            "oidc.roles-claim",
+            "groups",
+            "Claim with the roles of the user: its name, or a path such as realm_access.roles.");
     public static final Setting<String> OIDC_ADMIN_ROLE = Setting.text(
             "oidc.admin-role",
             "",
@@ -478,6 +484,7 @@ public final class Settings {
             OIDC_ISSUER,
             OIDC_AUDIENCE,
             OIDC_KEYS,
+            OIDC_AUTHORITIES,
             OIDC_USER_CLAIM,
             OIDC_ROLES_CLAIM,
             OIDC_ADMIN_ROLE,

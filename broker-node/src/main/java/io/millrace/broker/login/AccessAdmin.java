@@ -3,7 +3,9 @@ package io.millrace.broker.login;
 import io.millrace.broker.access.Access;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Credential;
+import io.millrace.broker.access.DeletedUser;
 import io.millrace.broker.access.Login;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.PasswordSalt;
@@ -14,27 +16,33 @@ import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Manages users, tokens and rules. Any thread may call; a change blocks, and fails as {@link MetadataShard} does. Only
- * administrators manage users; users manage their own tokens and their own password.
+ * administrators manage users; users manage their own tokens and their own password. What a user does with only a token
+ * ends with that token.
  */
 public final class AccessAdmin {
     static final int MIN_PASSWORD = 12;
@@ -43,6 +51,7 @@ public final class AccessAdmin {
 
     private static final Duration MAX_LIFETIME = Duration.ofDays(3_660);
     private static final Duration SESSION = Duration.ofHours(12);
+    private static final int MAX_CHANGED_RULES = 20_000;
     private static final int ROUNDS = 10_000;
     private static final int MAX_TOKEN_NAME = 100;
 
@@ -71,7 +80,34 @@ public final class AccessAdmin {
             Collection<String> addRoles,
             Collection<String> removeRoles,
             @Nullable Long certificatesSinceMillis,
-            @Nullable Namespace namespace) {}
+            @Nullable Namespace namespace,
+            @Nullable Boolean isDisabled) {
+        boolean isPasswordOnly() {
+            return isAdministrator == null
+                    && certificatesSinceMillis == null
+                    && namespace == null
+                    && isDisabled == null
+                    && addRoles.isEmpty()
+                    && removeRoles.isEmpty();
+        }
+
+        /** Returns the changes for the audit log, without the password. */
+        @Override
+        public String toString() {
+            return Stream.of(
+                            password == null ? null : "password",
+                            isAdministrator == null ? null : "administrator=" + isAdministrator,
+                            isDisabled == null ? null : "disabled=" + isDisabled,
+                            namespace == null ? null : "namespace=" + namespace,
+                            certificatesSinceMillis == null
+                                    ? null
+                                    : "certificates-since=" + Instant.ofEpochMilli(certificatesSinceMillis),
+                            addRoles.isEmpty() ? null : "add-roles=" + addRoles,
+                            removeRoles.isEmpty() ? null : "remove-roles=" + removeRoles)
+                    .filter(Objects::nonNull)
+                    .collect(Collectors.joining(", "));
+        }
+    }
 
     /** Returns the id of the cluster. */
     public UUID cluster() {
@@ -94,29 +130,57 @@ public final class AccessAdmin {
             Collection<String> roles,
             boolean isAdministrator,
             String password) {
-        check(caller, Operation.CREATE, "user/" + name, false);
-        User user = new User(
-                name,
-                method,
-                Set.copyOf(roles),
-                isAdministrator,
-                password.isEmpty() ? List.of() : verifiers(name, password),
-                0,
-                caller.namespace());
-        metadata.putUser(user, null);
+        String detail = "method=" + method.name().toLowerCase(Locale.ROOT) + ", administrator=" + isAdministrator
+                + ", roles=" + roles;
+        return authorize(caller, Operation.CREATE, "user/" + name, false)
+                .with(detail)
+                .get(() -> put(
+                        new User(
+                                name,
+                                method,
+                                Set.copyOf(roles),
+                                isAdministrator,
+                                password.isEmpty() ? List.of() : verifiers(name, password),
+                                image().certificatesSinceMillis(name),
+                                caller.namespace()),
+                        null));
+    }
+
+    private User put(User user, @Nullable User replaced) {
+        if (user.fault() == null && !user.fitsSecondFormats()) {
+            Formats.require(
+                    Formats.THIRD,
+                    metadata.image(),
+                    user.isDisabled() ? "Disabling a user" : "A user or role with such a name");
+        }
+        metadata.putUser(user, replaced);
         return user;
     }
 
-    /** Users may change their own password. */
+    /** Users may change their own password if the caller has proved the current one. */
     public User alterUser(Caller caller, String name, UserChange change) {
-        boolean isOwnPassword = name.equals(caller.user())
-                && change.isAdministrator() == null
-                && change.certificatesSinceMillis() == null
-                && change.namespace() == null
-                && change.addRoles().isEmpty()
-                && change.removeRoles().isEmpty();
-        check(caller, Operation.ALTER, "user/" + name, isOwnPassword);
-        User known = known(name);
+        boolean isOwnPassword = name.equals(caller.user()) && change.isPasswordOnly();
+        Change allowed = authorize(caller, Operation.ALTER, "user/" + name, isOwnPassword);
+        User known = image().user(name);
+        if (change.password() != null && !caller.isAdministrator() && !hasPassword(caller, known)) {
+            caller.reportRefusal(Operation.ALTER, Resource.administered("user/" + name));
+            throw Fault.of(
+                            ErrorCode.NOT_AUTHORIZED,
+                            "user/" + name,
+                            "The password is not changed, because the request lacks the current one. Send it"
+                                    + " (current_password, --current-password-file), or ask an administrator.")
+                    .asException();
+        }
+        return allowed.with(change.toString()).get(() -> alter(known == null ? known(name) : known, change));
+    }
+
+    /** Whether the caller has proved the current password of this user. */
+    private static boolean hasPassword(Caller caller, @Nullable User user) {
+        return user != null && caller.login().credential().equals(new Credential.OfPassword(user.verifiers()));
+    }
+
+    private User alter(User known, UserChange change) {
+        String name = known.name();
         Set<String> roles = new HashSet<>(known.roles());
         roles.addAll(change.addRoles());
         change.removeRoles().forEach(roles::remove);
@@ -134,27 +198,49 @@ public final class AccessAdmin {
                 isAdministrator == null ? known.isAdministrator() : isAdministrator,
                 verifiers,
                 since == null ? known.certificatesSinceMillis() : since,
-                Objects.requireNonNullElse(change.namespace(), known.namespace()));
-        metadata.putUser(next, known);
-        return next;
+                Objects.requireNonNullElse(change.namespace(), known.namespace()),
+                Objects.requireNonNullElse(change.isDisabled(), known.isDisabled()));
+        return put(next, known);
     }
 
+    /** Deletes a user. What restricts its name stays; a cluster that cannot store that refuses the deletion. */
     public void deleteUser(Caller caller, String name) {
-        check(caller, Operation.DELETE, "user/" + name, false);
-        metadata.removeUser(name);
+        authorize(caller, Operation.DELETE, "user/" + name, false).run(() -> {
+            User known = image().user(name);
+            if (known != null
+                    && (DeletedUser.of(known) != null
+                            || (known.method() == User.Method.OIDC
+                                    && !image().denials(known).isEmpty()))) {
+                Formats.require(
+                        Formats.THIRD, metadata.image(), "Deleting a user with revoked certificates or DENY rules");
+            }
+            metadata.removeUser(name);
+        });
     }
 
     public List<User> users(Caller caller) {
-        check(caller, Operation.DESCRIBE, "users", false);
+        var unused = authorize(caller, Operation.DESCRIBE, "users", false);
         return image().users().values().stream()
                 .sorted(Comparator.comparing(User::name))
                 .toList();
     }
 
-    /** @param lifetime zero: {@link #STANDARD_LIFETIME} */
+    /**
+     * Creates a token. Unless the caller is an administrator or has proved its password, the token expires with that of
+     * the caller at the latest. From formats 3 on it is also revoked with it.
+     *
+     * @param lifetime zero: {@link #STANDARD_LIFETIME}
+     */
     public NewToken createToken(Caller caller, String user, String name, Duration lifetime) {
-        check(caller, Operation.CREATE, "tokens/" + user, user.equals(caller.user()));
-        User known = known(user);
+        TokenText text = TokenText.create(random);
+        Duration wanted = lifetime.isZero() ? STANDARD_LIFETIME : lifetime;
+        return authorize(caller, Operation.CREATE, "tokens/" + user, user.equals(caller.user()))
+                .with("id=" + text.id() + ", lifetime=" + wanted + ", name=" + name)
+                .get(() -> createToken(caller, known(user), name, wanted, text));
+    }
+
+    private NewToken createToken(Caller caller, User known, String name, Duration lifetime, TokenText text) {
+        String user = known.name();
         if (known.method() != User.Method.PASSWORD) {
             // A token would outlive the revocation of a certificate, or of an account at the identity provider.
             throw invalid(
@@ -167,43 +253,61 @@ public final class AccessAdmin {
                     "A token is valid for at most " + MAX_LIFETIME.toDays() + " days, and its name has at most "
                             + MAX_TOKEN_NAME + " characters.");
         }
-        return create(known, name, false, lifetime.isZero() ? STANDARD_LIFETIME : lifetime);
+        long now = clock.millis();
+        long expires = now + lifetime.toMillis();
+        String parentId = "";
+        if (!caller.isAdministrator() && !hasPassword(caller, known)) {
+            Token parent = image().tokens().get(caller.login().token());
+            if (parent == null) {
+                throw Fault.of(
+                                ErrorCode.UNAUTHENTICATED,
+                                "",
+                                "No token is created, because the login has just ended. Log in again.")
+                        .asException();
+            }
+            expires = Math.min(expires, parent.expiresMillis());
+            parentId = metadata.image().formats() >= Formats.THIRD ? parent.id() : "";
+        }
+        Token token = new Token(text.id(), user, name, false, now, expires, text.hash(), parentId);
+        metadata.putToken(token, List.of());
+        return new NewToken(token, text);
     }
 
     /** Ends the token of a caller. */
     void endSession(Caller caller) {
-        metadata.removeToken(caller.login().token());
+        String id = caller.login().token();
+        authorize(caller, Operation.DELETE, "token/" + id, true).with("logout").run(() -> metadata.removeToken(id));
     }
 
     /** Creates the token of a login, unless the user has another password by now than the one that was checked. */
     NewToken createSession(User user, String purpose) {
-        return create(user, purpose, true, SESSION);
-    }
-
-    private NewToken create(User user, String name, boolean isSession, Duration lifetime) {
         TokenText text = TokenText.create(random);
         long now = clock.millis();
-        Token token = new Token(text.id(), user.name(), name, isSession, now, now + lifetime.toMillis(), text.hash());
-        metadata.putToken(token, isSession ? user.verifiers() : List.of());
+        Token token = new Token(text.id(), user.name(), purpose, true, now, now + SESSION.toMillis(), text.hash(), "");
+        metadata.putToken(token, user.verifiers());
         return new NewToken(token, text);
     }
 
+    /** Revokes a token, and those that were created with it. */
     public void revokeToken(Caller caller, String id) {
         Token token = image().tokens().get(id);
-        check(
-                caller,
-                Operation.DELETE,
-                "token/" + id,
-                token != null && token.user().equals(caller.user()));
-        if (token == null) {
-            throw invalid("token/" + id, "There is no such token.");
-        }
-        metadata.removeToken(id);
+        authorize(
+                        caller,
+                        Operation.DELETE,
+                        "token/" + id,
+                        token != null && token.user().equals(caller.user()))
+                .with(token == null ? "" : "user=" + token.user())
+                .run(() -> {
+                    if (token == null) {
+                        throw invalid("token/" + id, "There is no such token.");
+                    }
+                    metadata.removeToken(id);
+                });
     }
 
     /** @param user {@link Rule#ANY}: all users */
     public List<Token> tokens(Caller caller, String user) {
-        check(caller, Operation.DESCRIBE, "tokens/" + user, user.equals(caller.user()));
+        var unused = authorize(caller, Operation.DESCRIBE, "tokens/" + user, user.equals(caller.user()));
         return image().tokens().values().stream()
                 .filter(token -> user.equals(Rule.ANY) || token.user().equals(user))
                 .filter(token -> !token.isExpired(clock.millis()))
@@ -214,26 +318,52 @@ public final class AccessAdmin {
     /** Needs the right to alter the cluster, or the namespaces of all these rules. */
     public void changeRules(Caller caller, Collection<Rule> added, Collection<Rule> removed) {
         requireSecured(caller);
-        List<Resource> scopes = Stream.concat(added.stream(), removed.stream())
-                .map(AccessAdmin::scope)
-                .distinct()
-                .toList();
-        if (scopes.isEmpty()) {
-            require(caller, Operation.ALTER, Resource.namespace(caller.namespace()));
+        if (added.size() + removed.size() > MAX_CHANGED_RULES) {
+            throw invalid("rules", "One request changes at most " + MAX_CHANGED_RULES + " rules. Split it.");
         }
-        scopes.forEach(scope -> require(caller, Operation.ALTER, scope));
-        if (!added.isEmpty()) {
-            metadata.putRules(added);
+        if (added.isEmpty() && removed.isEmpty()) {
+            caller.check(Operation.ALTER, covering(caller, Operation.ALTER, Resource.namespace(caller.namespace())));
         }
-        if (!removed.isEmpty()) {
-            metadata.removeRules(removed);
+        // Both rights are checked before anything is changed.
+        Runnable adding = audited(caller, "add", added, () -> putRules(added));
+        Runnable removing = audited(caller, "remove", removed, () -> metadata.removeRules(removed));
+        adding.run();
+        removing.run();
+    }
+
+    /** Checks the right to change these rules. Returns the work, with a line in the audit log for each rule. */
+    private static Runnable audited(Caller caller, String action, Collection<Rule> rules, Runnable work) {
+        if (rules.isEmpty()) {
+            return () -> {};
         }
+        Map<Resource, List<String>> byScope = rules.stream()
+                .collect(Collectors.groupingBy(
+                        rule -> covering(caller, Operation.ALTER, scope(rule)),
+                        Collectors.mapping(rule -> action + " rule: " + rule, Collectors.toList())));
+        Change change = byScope.entrySet().stream()
+                .map(each -> caller.change(Operation.ALTER, each.getKey()).withEach(each.getValue()))
+                .reduce(Change::and)
+                .orElseThrow();
+        return () -> change.run(work);
+    }
+
+    private void putRules(Collection<Rule> rules) {
+        for (Rule rule : rules) {
+            String fault = rule.fault();
+            if (fault != null) {
+                throw invalid("rules", fault);
+            }
+            if (!rule.fitsSecondFormats()) {
+                Formats.require(Formats.THIRD, metadata.image(), "A rule with such a name or subject");
+            }
+        }
+        metadata.putRules(rules);
     }
 
     /** Returns the rules of the namespaces that the caller may describe; all rules if it may describe the cluster. */
     public List<Rule> rules(Caller caller) {
         requireSecured(caller);
-        require(caller, Operation.DESCRIBE, Resource.namespace(caller.namespace()));
+        caller.check(Operation.DESCRIBE, covering(caller, Operation.DESCRIBE, Resource.namespace(caller.namespace())));
         boolean seesAll = caller.may(Operation.DESCRIBE, Resource.CLUSTER);
         return image().storedRules().stream()
                 .filter(rule -> seesAll || caller.may(Operation.DESCRIBE, scope(rule)))
@@ -245,37 +375,47 @@ public final class AccessAdmin {
         return rule.kind() == Resource.Kind.CLUSTER ? Resource.CLUSTER : Resource.namespace(rule.namespace());
     }
 
-    /** Checks a right on the rules of a scope. The right on the cluster covers all scopes. */
-    private static void require(Caller caller, Operation operation, Resource scope) {
-        caller.require(operation, caller.may(operation, scope) ? scope : Resource.CLUSTER);
+    /** Returns the resource whose right the caller needs for the rules of a scope. That on the cluster covers all scopes. */
+    private static Resource covering(Caller caller, Operation operation, Resource scope) {
+        return caller.may(operation, scope) ? scope : Resource.CLUSTER;
     }
 
-    /** Returns what a user may do, and the rule that decides. Rules for one address do not count. */
+    /**
+     * Returns what a user may do, and the rule that decides. Rules for one address do not count. Only a caller that may
+     * describe the cluster learns that a user does not exist. Others get the answer for such a user of an identity provider.
+     */
     public Rules.Decision explain(Caller caller, String user, Operation operation, Resource resource) {
         Access access = requireSecured(caller);
+        Login login = caller.login();
         if (!user.equals(caller.user())) {
-
-            require(
-                    caller,
-                    Operation.DESCRIBE,
-                    resource.kind().isInNamespace() ? Resource.namespace(caller.namespace()) : resource);
+            Resource scope = resource.kind().isInNamespace() ? Resource.namespace(caller.namespace()) : resource;
+            caller.check(Operation.DESCRIBE, covering(caller, Operation.DESCRIBE, scope));
+            boolean isStored = image().user(user) != null;
+            if (!isStored && (caller.may(Operation.DESCRIBE, Resource.CLUSTER) || !User.isExternalName(user))) {
+                throw noUser(user);
+            }
+            login = new Login(
+                    isStored ? new Credential.Checked() : new Credential.OfClaims(Set.of(), false, Long.MAX_VALUE));
         }
-        Caller asked =
-                new Caller(known(user).name(), "", new Login(new Credential.Checked()), caller.namespace(), access);
+        Caller asked = new Caller(user, "", login, caller.namespace(), access);
         return asked.mayEnter() ? access.decide(asked, operation, resource) : Rules.Decision.NONE;
+    }
+
+    private static RuntimeException noUser(String name) {
+        return invalid("user/" + name, "There is no such user.");
     }
 
     private User known(String name) {
         User user = image().user(name);
         if (user == null) {
-            throw invalid("user/" + name, "There is no such user.");
+            throw noUser(name);
         }
         return user;
     }
 
-    private static void check(Caller caller, Operation operation, String path, boolean isOwn) {
+    private static Change authorize(Caller caller, Operation operation, String path, boolean isOwn) {
         requireSecured(caller);
-        caller.requireAdministrator(operation, Resource.administered(path), isOwn);
+        return caller.administer(operation, Resource.administered(path), isOwn);
     }
 
     /** Refuses callers of a broker without logins: every client could make itself an administrator. */
@@ -290,6 +430,9 @@ public final class AccessAdmin {
     private List<ScramVerifier> verifiers(String user, String password) {
         if (password.length() < MIN_PASSWORD || password.length() > MAX_PASSWORD) {
             throw invalid("password", "A password has " + MIN_PASSWORD + " to " + MAX_PASSWORD + " characters.");
+        }
+        if (TokenText.parse(password) != null) {
+            throw invalid("password", "This password has the form of a token. Choose another one.");
         }
         return Arrays.stream(ScramVerifier.Mechanism.values())
                 .map(mechanism ->

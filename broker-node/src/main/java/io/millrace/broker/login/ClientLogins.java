@@ -19,13 +19,12 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs in the clients of front-ends in which a login counts for a connection. Futures fail with UNAUTHENTICATED or with
- * OVERLOADED. Thread safe.
+ * Logs in the clients of front-ends in which a login counts for a connection. Futures fail with UNAUTHENTICATED, or with
+ * a fault that the client may retry. Thread safe.
  */
 public final class ClientLogins {
     private static final int MAX_NAME = 128;
@@ -103,7 +102,7 @@ public final class ClientLogins {
         if (name.length() > MAX_NAME) {
             return CompletableFuture.failedFuture(refused("", host));
         }
-        if (password.startsWith(TokenText.START)) {
+        if (TokenText.parse(password) != null) {
             return login(password, address).thenApply(caller -> {
                 if (!caller.user().equals(name)) {
                     throw refused(name, host);
@@ -112,7 +111,10 @@ public final class ClientLogins {
             });
         }
         User user = image.get().user(name);
-        if (user != null && known.contains(user, password, host)) {
+        if (user != null
+                && !user.isDisabled()
+                && !passwords.hasFailed(name, host)
+                && known.accepts(user, password, host)) {
             return CompletableFuture.completedFuture(accepted(user, host));
         }
         return logins.caller(name, password, host).thenApply(caller -> {
@@ -125,25 +127,11 @@ public final class ClientLogins {
 
     /** Checks a token, which names its user: one of Millrace, or of an identity provider. */
     public CompletableFuture<Caller> login(String token, @Nullable InetAddress address) {
-        String host = host(address);
         if (token.startsWith(TokenText.START)) {
-            Caller caller = proved(token, address);
-            return caller == null ? CompletableFuture.failedFuture(wrong()) : CompletableFuture.completedFuture(caller);
+            return CompletableFuture.completedFuture(token).thenApply(text -> proved(text, address));
         }
         // Not on this thread: the keys of the provider may have to be read from the network.
-        AtomicReference<@Nullable Caller> found = new AtomicReference<>();
-        return passwords
-                .check("", host, () -> {
-                    found.set(proved(token, address));
-                    return found.get() != null;
-                })
-                .thenApply(isRight -> {
-                    Caller caller = found.get();
-                    if (caller == null) {
-                        throw wrong();
-                    }
-                    return caller;
-                });
+        return passwords.checkSignature(host(address), () -> proved(token, address));
     }
 
     /**
@@ -159,25 +147,19 @@ public final class ClientLogins {
     }
 
     /**
-     * Returns the user of a token; null: it is not valid. The token of the broker's own administrator is not, here. Both
-     * outcomes are in the audit log.
+     * Returns the user of a token. The token of the broker's own administrator is not valid here. Both outcomes are in the
+     * audit log.
      */
-    private @Nullable Caller proved(String token, @Nullable InetAddress address) {
+    private Caller proved(String token, @Nullable InetAddress address) {
         if (!isPossible()) {
-            audit.login("", host(address), false);
-            return null;
+            throw refused("", host(address));
         }
-        try {
-            Caller caller = logins.ofToken(token, address);
-            if (caller.user().equals(Access.LOCAL_ADMINISTRATOR)) {
-                audit.login(caller.user(), caller.address(), false);
-                return null;
-            }
-            audit.login(caller);
-            return caller;
-        } catch (FaultException e) {
-            return null;
+        Caller caller = logins.ofToken(token, address);
+        if (caller.user().equals(Access.LOCAL_ADMINISTRATOR)) {
+            throw refused(caller.user(), caller.address());
         }
+        audit.login(caller);
+        return caller;
     }
 
     /** Returns how long the proof of a caller still counts; 0: it does not expire. */
@@ -214,7 +196,10 @@ public final class ClientLogins {
                 .check(name, host, () -> ScramProof.isRight(verifier, proof, messages))
                 .thenApply(isRight -> {
                     User user = image.get().user(name);
-                    if (!isRight || user == null || !user.verifiers().contains(verifier)) {
+                    if (!isRight
+                            || user == null
+                            || user.isDisabled()
+                            || !user.verifiers().contains(verifier)) {
                         throw refused(name, host);
                     }
                     return accepted(user, host);

@@ -1,33 +1,30 @@
 package io.millrace.broker.login;
 
+import com.google.common.base.Ascii;
+import com.google.common.base.Splitter;
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.jwk.source.JWKSource;
-import com.nimbusds.jose.jwk.source.JWKSourceBuilder;
+import com.nimbusds.jose.KeySourceException;
 import com.nimbusds.jose.proc.BadJOSEException;
 import com.nimbusds.jose.proc.DefaultJOSEObjectTypeVerifier;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jose.proc.SecurityContext;
-import com.nimbusds.jose.util.DefaultResourceRetriever;
-import com.nimbusds.jose.util.Resource;
-import com.nimbusds.jose.util.ResourceRetriever;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
+import com.nimbusds.jwt.proc.ExpiredJWTException;
 import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.User;
 import io.millrace.broker.config.BrokerConfig;
-import java.io.IOException;
-import java.net.MalformedURLException;
-import java.net.URI;
-import java.net.URL;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import java.text.ParseException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Date;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,35 +32,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Checks the tokens of an identity provider (JWT, RFC 7519). Its keys come from the configured place only. They are read
- * again when a token names an unknown key, at most once in 30 seconds. Thread safe.
- */
+/** Checks the tokens of an identity provider (JWT, RFC 7519). Its keys come from the configured place only. Thread safe. */
 final class IdentityTokens {
+    /** Entra ID's largest tokens, with 200 groups, have about 11,000 characters. */
+    static final int MAX_LENGTH = 32 << 10;
+
     private static final Logger LOG = LoggerFactory.getLogger(IdentityTokens.class);
 
     private static final Set<JWSAlgorithm> ALGORITHMS =
             Set.of(JWSAlgorithm.RS256, JWSAlgorithm.PS256, JWSAlgorithm.ES256);
+
+    /** OAuth defines these claims as lists whose elements are separated by spaces. */
+    private static final Set<String> SCOPE_CLAIMS = Set.of("scope", "scp");
+
     private static final int CLOCK_DIFFERENCE_SECONDS = 60;
-    private static final int PATIENCE_MILLIS = 3_000;
-    private static final int MAX_KEYS_BYTES = 1 << 20;
-    private static final long KEYS_MILLIS = 300_000;
-    private static final long READ_PAUSE_MILLIS = 30_000;
+    private static final Duration WARNING_PAUSE = Duration.ofMinutes(1);
+    private static final int MAX_REASON = 300;
 
     /** A signature takes up to some milliseconds, and programs send the same token with each call. */
-    private static final int MAX_REMEMBERED = 1_000;
+    private static final int MAX_REMEMBERED_CHARACTERS = 2 << 20;
 
     private final BrokerConfig.Oidc config;
     private final InstantSource clock;
+    private final ProviderKeys keys;
+    private final Pause nextWarning;
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
-    private final Map<String, Known> known = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Known> eldest) {
-            return size() > MAX_REMEMBERED;
-        }
-    };
+    private final Cache<String, Known> known = CacheBuilder.newBuilder()
+            .maximumWeight(MAX_REMEMBERED_CHARACTERS)
+            .weigher((String token, Known any) -> token.length())
+            .build();
 
     /** The user of a token, and what the token proves. */
     record Identity(String user, Credential.OfClaims claims) {}
@@ -73,14 +70,20 @@ final class IdentityTokens {
     IdentityTokens(BrokerConfig.Oidc config, InstantSource clock) {
         this.config = config;
         this.clock = clock;
+        this.keys = new ProviderKeys(config, clock);
+        this.nextWarning = new Pause(clock);
         processor.setJWSTypeVerifier(new DefaultJOSEObjectTypeVerifier<>(
-                JOSEObjectType.JWT, new JOSEObjectType("at+jwt"), null)); // null: the header names no type
-        processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, keys(config.keys())));
+                JOSEObjectType.JWT,
+                new JOSEObjectType("application/jwt"),
+                new JOSEObjectType("at+jwt"),
+                new JOSEObjectType("application/at+jwt"),
+                null)); // null: the header names no type
+        processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, keys));
         DefaultJWTClaimsVerifier<SecurityContext> claims =
                 new DefaultJWTClaimsVerifier<>(
                         config.audience(),
                         new JWTClaimsSet.Builder().issuer(config.issuer()).build(),
-                        Set.of("exp", config.userClaim())) {
+                        Set.of("exp")) {
                     @Override
                     protected Date currentTime() {
                         return Date.from(clock.instant());
@@ -90,70 +93,94 @@ final class IdentityTokens {
         processor.setJWTClaimsSetVerifier(claims);
     }
 
-    private static JWKSource<SecurityContext> keys(URI place) {
-        ResourceRetriever reader = place.getScheme().equals("file")
-                ? IdentityTokens::file
-                : new DefaultResourceRetriever(PATIENCE_MILLIS, PATIENCE_MILLIS, MAX_KEYS_BYTES);
-        try {
-            return JWKSourceBuilder.create(place.toURL(), reader)
-                    .cache(KEYS_MILLIS, PATIENCE_MILLIS * 2L)
-                    .rateLimited(READ_PAUSE_MILLIS)
-                    .build();
-        } catch (MalformedURLException e) {
-            throw new IllegalStateException("the configuration has checked " + place, e);
-        }
-    }
-
-    private static Resource file(URL place) throws IOException {
-        return new Resource(Files.readString(Path.of(URI.create(place.toString()))), "application/json");
-    }
-
-    /** Returns whose token this is; null: it is not valid now. */
+    /**
+     * Returns whose token this is; null: it is not valid now. May block while the provider's keys are read.
+     *
+     * @throws io.millrace.error.FaultException SHARD_UNAVAILABLE: the token's key cannot be read
+     */
     @Nullable
     Identity check(String token) {
         long now = clock.millis();
-        synchronized (known) {
-            Known before = known.get(token);
-            if (before != null && now < before.untilMillis()) {
-                return before.identity();
-            }
+        Known before = known.getIfPresent(token);
+        if (before != null && now < before.untilMillis()) {
+            return before.identity();
         }
-        Identity identity;
-        try {
-            identity = identity(processor.process(token, null));
-        } catch (ParseException | BadJOSEException | JOSEException e) {
-            LOG.debug("A token of an identity provider is refused: {}", e.getMessage());
-            return null;
-        }
+        Identity identity = verify(token);
         if (identity != null) {
-            long until = Math.min(identity.claims().endMillis(), now + KEYS_MILLIS);
-            synchronized (known) {
-                known.put(token, new Known(identity, until));
-            }
+            long until = Math.min(identity.claims().endMillis(), now + ProviderKeys.REFRESH.toMillis());
+            known.put(token, new Known(identity, until));
         }
         return identity;
     }
 
-    private @Nullable Identity identity(JWTClaimsSet claims) throws ParseException {
-        String user = claims.getStringClaim(config.userClaim());
-        if (user == null || !User.isName(user)) {
-            LOG.warn("The claim {} of a valid token is no name of a user. Set oidc.user-claim.", config.userClaim());
-            return null;
+    private @Nullable Identity verify(String token) {
+        if (token.length() > MAX_LENGTH) {
+            return refuse("It has more than " + MAX_LENGTH + " characters");
         }
-        Set<String> roles = Set.copyOf(roles(claims.getClaim(config.rolesClaim())));
-        long end = claims.getExpirationTime().toInstant().toEpochMilli();
-        if (clock.millis() >= end) {
+        try {
+            return identity(processor.process(token, null));
+        } catch (KeySourceException e) {
+            throw Fault.of(
+                            ErrorCode.SHARD_UNAVAILABLE,
+                            "",
+                            "The login cannot be checked, because the broker cannot read the keys of the identity"
+                                    + " provider. Try again.")
+                    .asException();
+        } catch (ParseException | ExpiredJWTException e) {
+            LOG.debug("A token is no JWT, or has expired");
+            return null;
+        } catch (BadJOSEException | JOSEException e) {
+            return refuse(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Warns, because the cause is often a setting. The reason may contain text that the client has chosen. */
+    private @Nullable Identity refuse(String reason) {
+        if (nextWarning.begin(WARNING_PAUSE)) {
+            LOG.warn(
+                    "A JWT is refused: {}. If it should be valid, compare it with the oidc settings. Further refusals"
+                            + " within a minute are only in the audit log.",
+                    Ascii.truncate(reason, MAX_REASON, "...").replaceAll("[^ -~]", "?"));
+        }
+        return null;
+    }
+
+    private @Nullable Identity identity(JWTClaimsSet claims) {
+        if (!(claim(claims.getClaims(), config.userClaim()) instanceof String user) || !User.isExternalName(user)) {
+            return refuse("Its claim " + config.userClaim() + " (oidc.user-claim) is missing, or is no name of a user");
+        }
+        Date expiry = claims.getExpirationTime();
+        if (expiry == null || !clock.instant().isBefore(expiry.toInstant())) {
             return null; // the difference of clocks counts for the beginning only: streams end with their token
         }
+        Set<String> roles = Set.copyOf(roles(claim(claims.getClaims(), config.rolesClaim())));
         return new Identity(
                 user,
                 new Credential.OfClaims(
-                        roles, !config.adminRole().isEmpty() && roles.contains(config.adminRole()), end));
+                        roles,
+                        !config.adminRole().isEmpty() && roles.contains(config.adminRole()),
+                        expiry.toInstant().toEpochMilli()));
     }
 
-    private static List<String> roles(@Nullable Object claim) {
+    /**
+     * Returns a claim by its name, or by a path such as {@code realm_access.roles}; null: there is none. Names may contain
+     * dots themselves, as those of Auth0 and Kubernetes do.
+     */
+    private static @Nullable Object claim(Map<?, ?> claims, String path) {
+        Object found = claims.get(path);
+        for (int dot = path.indexOf('.'); found == null && dot >= 0; dot = path.indexOf('.', dot + 1)) {
+            if (claims.get(path.substring(0, dot)) instanceof Map<?, ?> inner) {
+                found = claim(inner, path.substring(dot + 1));
+            }
+        }
+        return found;
+    }
+
+    private List<String> roles(@Nullable Object claim) {
         if (claim instanceof String one) {
-            return List.of(one.split(" "));
+            return SCOPE_CLAIMS.contains(config.rolesClaim())
+                    ? Splitter.on(' ').omitEmptyStrings().splitToList(one)
+                    : List.of(one);
         }
         return claim instanceof List<?> several
                 ? several.stream()
@@ -161,5 +188,10 @@ final class IdentityTokens {
                         .map(String.class::cast)
                         .toList()
                 : List.of();
+    }
+
+    /** Returns the number of times that the provider's keys could not be read. */
+    long keyFailures() {
+        return keys.failures();
     }
 }

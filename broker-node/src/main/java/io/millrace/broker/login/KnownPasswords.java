@@ -59,15 +59,21 @@ final class KnownPasswords {
         }
     }
 
-    boolean contains(User user, String password, String address) {
-        Known found;
+    /** Whether this is the remembered password. A wrong one makes it forgotten: each further guess gets the full check. */
+    boolean accepts(User user, String password, String address) {
+        Origin origin = new Origin(user.name(), address);
+        Secret hash = hash(password);
         synchronized (this) {
-            found = known.get(new Origin(user.name(), address));
+            Known found = known.get(origin);
+            boolean isRight = found != null
+                    && Math.abs(clock.millis() - found.sinceMillis()) < LIFETIME_MILLIS
+                    && found.verifiers().equals(user.verifiers())
+                    && found.hash().equals(hash);
+            if (!isRight) {
+                known.remove(origin);
+            }
+            return isRight;
         }
-        return found != null
-                && Math.abs(clock.millis() - found.sinceMillis()) < LIFETIME_MILLIS
-                && found.verifiers().equals(user.verifiers())
-                && found.hash().equals(hash(password));
     }
 
     private Secret hash(String password) {

@@ -86,6 +86,11 @@ public final class Logins {
         }
     }
 
+    /** Returns the number of times that the keys of the identity provider could not be read. */
+    public long keyFailures() {
+        return identities == null ? 0 : identities.keyFailures();
+    }
+
     /** Returns the management of users, tokens and rules. */
     public AccessAdmin admin() {
         return admin;
@@ -95,7 +100,8 @@ public final class Logins {
      * Returns the caller of a call.
      *
      * @param authorization the header of this name; null: there is none
-     * @throws io.millrace.error.FaultException UNAUTHENTICATED, with the same text for all reasons
+     * @throws io.millrace.error.FaultException UNAUTHENTICATED, with the same text for all reasons; SHARD_UNAVAILABLE while
+     *     the keys of the identity provider cannot be read
      */
     public Caller caller(@Nullable String authorization, @Nullable InetAddress address) {
         return caller(authorization, address, ClientCertificate.NONE);
@@ -171,6 +177,7 @@ public final class Logins {
         if (token == null
                 || user == null
                 || user.method() != User.Method.PASSWORD
+                || user.isDisabled()
                 || !token.hash().equals(text.hash())
                 || token.isExpired(clock.millis())) {
             throw refused(token == null ? "" : token.user(), host);
@@ -232,6 +239,17 @@ public final class Logins {
     public CompletableFuture<Caller> caller(String name, String password, String address) {
         return user(name, password, address)
                 .thenApply(user -> checked(name, address, new Credential.OfPassword(user.verifiers())));
+    }
+
+    /**
+     * Returns the caller after it has proved its password, in its namespace. Fails as {@link #login} does.
+     *
+     * @param password empty: the caller stays as it is
+     */
+    public CompletableFuture<Caller> confirm(Caller caller, String password) {
+        return password.isEmpty()
+                ? CompletableFuture.completedFuture(caller)
+                : caller(caller.user(), password, caller.address()).thenApply(known -> known.in(caller.namespace()));
     }
 
     private CompletableFuture<User> user(String name, String password, String address) {

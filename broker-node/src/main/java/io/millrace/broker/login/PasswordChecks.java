@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,20 +80,37 @@ public final class PasswordChecks {
     /** Returns the result of another check of a user's password, which has its turn and its wait as any other. */
     CompletableFuture<Boolean> check(String name, String address, BooleanSupplier check) {
         Origin origin = new Origin(name.length() > MAX_NAME ? "" : name, address);
-        int waitSeconds = waitSeconds(origin);
+        return schedule(address, waitSeconds(origin), () -> {
+            boolean isRight = check.getAsBoolean();
+            remember(origin, isRight);
+            return isRight;
+        });
+    }
+
+    /** Runs the check of a signature, which has its turn, but is never delayed: signatures cannot be guessed. */
+    <T> CompletableFuture<T> checkSignature(String address, Supplier<T> check) {
+        return schedule(address, 0, check);
+    }
+
+    /** Whether the last check of a user's password from this address has failed. */
+    boolean hasFailed(String name, String address) {
+        synchronized (failures) {
+            return failures.containsKey(new Origin(name, address));
+        }
+    }
+
+    private <T> CompletableFuture<T> schedule(String address, int waitSeconds, Supplier<T> check) {
         CheckSlots slots = waitSeconds == 0 ? prompt : delayed;
         if (!slots.take(address)) {
             return CompletableFuture.failedFuture(
                     Fault.of(ErrorCode.OVERLOADED, "", "Too many logins wait for their turn. Try again.")
                             .asException());
         }
-        CompletableFuture<Boolean> result = new CompletableFuture<>();
+        CompletableFuture<T> result = new CompletableFuture<>();
         var unused = threads.schedule(
                 () -> {
                     try {
-                        boolean isRight = check.getAsBoolean();
-                        remember(origin, isRight);
-                        result.complete(isRight);
+                        result.complete(check.get());
                     } catch (RuntimeException e) {
                         result.completeExceptionally(e);
                     } finally {

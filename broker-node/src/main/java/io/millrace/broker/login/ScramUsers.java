@@ -1,6 +1,7 @@
 package io.millrace.broker.login;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.ScramVerifier;
@@ -25,6 +26,10 @@ public record ScramUsers(MetadataShard metadata) {
      * @throws io.millrace.error.FaultException NOT_AUTHORIZED, INVALID_REQUEST: the broker has no users
      */
     public void check(Caller caller, String name) {
+        var unused = authorize(caller, name);
+    }
+
+    private static Change authorize(Caller caller, String name) {
         if (caller.access() == null) {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
@@ -32,7 +37,7 @@ public record ScramUsers(MetadataShard metadata) {
                             "The broker has no users, because its setting security is not on.")
                     .asException();
         }
-        caller.requireAdministrator(Operation.ALTER, Resource.administered("user/" + name), false);
+        return caller.administer(Operation.ALTER, Resource.administered("user/" + name), false);
     }
 
     /**
@@ -42,7 +47,7 @@ public record ScramUsers(MetadataShard metadata) {
      * @return false: there is no verifier to be removed
      */
     public boolean change(Caller caller, String name, Map<ScramVerifier.Mechanism, @Nullable ScramVerifier> changes) {
-        check(caller, name);
+        Change change = authorize(caller, name);
         User known = metadata.image().access().user(name);
         List<ScramVerifier> next = new ArrayList<>();
         for (ScramVerifier each : known == null ? List.<ScramVerifier>of() : known.verifiers()) {
@@ -51,27 +56,35 @@ public record ScramUsers(MetadataShard metadata) {
                 next.add(each);
             }
         }
-        for (Map.Entry<ScramVerifier.Mechanism, @Nullable ScramVerifier> change : changes.entrySet()) {
-            ScramVerifier verifier = change.getValue();
+        for (Map.Entry<ScramVerifier.Mechanism, @Nullable ScramVerifier> one : changes.entrySet()) {
+            ScramVerifier verifier = one.getValue();
             if (verifier != null) {
                 next.add(verifier);
             } else if (known == null
-                    || known.verifiers().stream().noneMatch(each -> each.mechanism() == change.getKey())) {
+                    || known.verifiers().stream().noneMatch(each -> each.mechanism() == one.getKey())) {
                 return false;
             }
         }
-        metadata.putUser(
-                known == null
-                        ? new User(name, User.Method.PASSWORD, Set.of(), false, next, 0, caller.namespace())
-                        : new User(
-                                name,
-                                known.method(),
-                                known.roles(),
-                                known.isAdministrator(),
-                                next,
-                                known.certificatesSinceMillis(),
-                                known.namespace()),
-                known);
+        User user = known == null
+                ? new User(
+                        name,
+                        User.Method.PASSWORD,
+                        Set.of(),
+                        false,
+                        next,
+                        metadata.image().access().certificatesSinceMillis(name),
+                        caller.namespace())
+                : new User(
+                        name,
+                        known.method(),
+                        known.roles(),
+                        known.isAdministrator(),
+                        next,
+                        known.certificatesSinceMillis(),
+                        known.namespace(),
+                        known.isDisabled());
+        change.with((known == null ? "create user, " : "") + "password for " + changes.keySet())
+                .run(() -> metadata.putUser(user, known));
         return true;
     }
 

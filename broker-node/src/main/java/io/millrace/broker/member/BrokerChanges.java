@@ -15,6 +15,7 @@ import io.millrace.broker.placement.Move;
 import io.millrace.broker.placement.Spread;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,12 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
      * cluster.
      */
     public List<Move> add(Caller caller, int broker) {
-        caller.require(Operation.ALTER, Resource.CLUSTER);
+        return caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("add broker " + broker)
+                .get(() -> add(broker));
+    }
+
+    private List<Move> add(int broker) {
         member(broker);
         ClusterImage image = metadata.setState(broker, BrokerEntry.State.ACTIVE);
         return place(image, Spread.even(image));
@@ -45,7 +51,12 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
      * Moves all replicas and leaders off a broker. REPLICATION_UNSUPPORTED where the other brokers cannot take them.
      */
     public List<Move> drain(Caller caller, int broker) {
-        caller.require(Operation.ALTER, Resource.CLUSTER);
+        return caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("drain broker " + broker)
+                .get(() -> drain(broker));
+    }
+
+    private List<Move> drain(int broker) {
         member(broker);
         SortedSet<Integer> homeless = Spread.homeless(metadata.image(), broker);
         if (!homeless.isEmpty()) {
@@ -62,7 +73,12 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
 
     /** Replaces a broker, running or dead, by another one in every shard, and drains the replaced broker. */
     public List<Move> replace(Caller caller, int broker, int successor) {
-        caller.require(Operation.ALTER, Resource.CLUSTER);
+        return caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("replace broker " + broker + " by " + successor)
+                .get(() -> replace(broker, successor));
+    }
+
+    private List<Move> replace(int broker, int successor) {
         member(broker);
         BrokerEntry next = member(successor);
         if (broker == successor || next.state() != BrokerEntry.State.ACTIVE) {
@@ -84,7 +100,12 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
      * shard has no leader that can confirm that the broker has none.
      */
     public void remove(Caller caller, int broker) {
-        caller.require(Operation.ALTER, Resource.CLUSTER);
+        caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("remove broker " + broker)
+                .run(() -> remove(broker));
+    }
+
+    private void remove(int broker) {
         BrokerEntry entry = known(broker);
         if (entry.state() == BrokerEntry.State.REMOVED) {
             return;
@@ -107,7 +128,12 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
      * such a certificate: it would lose its connections to the others. A broker that does not respond may have one.
      */
     public void revokeCertificates(Caller caller, int broker, long sinceMillis) {
-        caller.require(Operation.ALTER, Resource.CLUSTER);
+        caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("revoke the certificates of broker " + broker + " before " + Instant.ofEpochMilli(sinceMillis))
+                .run(() -> revokeCertificates(broker, sinceMillis));
+    }
+
+    private void revokeCertificates(int broker, long sinceMillis) {
         member(broker);
         Formats.require(Formats.SECOND, metadata.image(), "Revoking certificates");
         BrokerStatus status = health.look().brokers().get(broker);

@@ -22,7 +22,10 @@ public record Finalization(MetadataShard metadata, ClusterHealth health) {
      * formats that it knows.
      */
     public int finish(Caller caller) {
-        caller.require(Operation.ALTER, Resource.CLUSTER);
+        return caller.change(Operation.ALTER, Resource.CLUSTER).with("finalize").get(this::finish);
+    }
+
+    private int finish() {
         ClusterImage image = metadata.image();
         int common = common(image, health.look().brokers());
         return common > image.formats() ? metadata.raiseFormats(common).formats() : image.formats();

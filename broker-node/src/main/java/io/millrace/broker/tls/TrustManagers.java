@@ -14,11 +14,11 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
 /** Creates Java's checks of certificate chains. Stateless. */
-final class TrustManagers {
+public final class TrustManagers {
     private TrustManagers() {}
 
     /** Returns the check of certificates that these authorities have issued. */
-    static X509TrustManager of(List<X509Certificate> authorities) throws GeneralSecurityException {
+    public static X509TrustManager of(List<X509Certificate> authorities) throws GeneralSecurityException {
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         factory.init(store(authorities));
         return of(factory);

@@ -13,7 +13,7 @@ class CredentialTest {
     private static final Credential TOKEN = new Credential.OfToken("7", END);
 
     private static AccessImage withToken() {
-        Token token = new Token("7", "ann", "", false, 0, END, new Secret(new byte[32]));
+        Token token = new Token("7", "ann", "", false, 0, END, new Secret(new byte[32]), "");
         return AccessImage.EMPTY.withTokens(Map.of("7", token));
     }
 

@@ -32,17 +32,26 @@ final class ClientLoginsTest {
         KnownPasswords known = KnownPasswords.none(now::get, new SecureRandom());
         User ann = ann("right");
         known.remember(ann, "right", "10.0.0.1");
-        assertThat(known.contains(ann, "right", "10.0.0.1")).isTrue();
-        assertThat(known.contains(ann, "wrong", "10.0.0.1")).isFalse();
-        assertThat(known.contains(ann, "right", "10.0.0.2")).isFalse();
-        assertThat(known.contains(ann("right"), "right", "10.0.0.1"))
+        assertThat(known.accepts(ann, "right", "10.0.0.1")).isTrue();
+        assertThat(known.accepts(ann, "right", "10.0.0.2")).isFalse();
+        assertThat(known.accepts(ann("right"), "right", "10.0.0.1"))
                 .as("the same verifier, read again")
                 .isTrue();
-        assertThat(known.contains(ann("other"), "right", "10.0.0.1"))
+        assertThat(known.accepts(ann("other"), "right", "10.0.0.1"))
                 .as("a new password")
                 .isFalse();
+        known.remember(ann, "right", "10.0.0.1");
         now.set(Instant.EPOCH.plus(Duration.ofMinutes(10)));
-        assertThat(known.contains(ann, "right", "10.0.0.1")).isFalse();
+        assertThat(known.accepts(ann, "right", "10.0.0.1")).isFalse();
+    }
+
+    @Test
+    void onlyOneGuessIsComparedWithARememberedPassword() {
+        KnownPasswords known = KnownPasswords.none(now::get, new SecureRandom());
+        User ann = ann("right");
+        known.remember(ann, "right", "10.0.0.1");
+        assertThat(known.accepts(ann, "wrong", "10.0.0.1")).isFalse();
+        assertThat(known.accepts(ann, "right", "10.0.0.1")).isFalse();
     }
 
     @Test

@@ -98,4 +98,12 @@ final class PasswordChecksTest {
         assertThat(checks.check("ci", tokensOnly, "unknown", "").join()).isFalse();
         assertThat(checks.check("nobody", null, "unknown", "").join()).isFalse();
     }
+
+    @Test
+    void refusedSignaturesDelayNoOtherClient() {
+        for (int i = 0; i < 12; i++) {
+            assertThat(checks.checkSignature("10.0.0.1", () -> false).join()).isFalse();
+        }
+        assertThat(delays).containsOnly(0L);
+    }
 }

@@ -39,11 +39,11 @@ final class PasswordOptions {
         return password;
     }
 
-    private static String firstLine(String text) {
+    static String firstLine(String text) {
         return text.lines().findFirst().orElse("");
     }
 
-    private static String ask(Console console, String question) {
+    static String ask(Console console, String question) {
         char[] answer = console.readPassword("%s", question);
         return answer == null ? "" : new String(answer);
     }

@@ -7,6 +7,7 @@ import io.millrace.client.Access.Rule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -16,7 +17,12 @@ import picocli.CommandLine.Parameters;
  * several operations.
  */
 final class RuleParameters {
-    @Parameters(index = "0", paramLabel = "USER", description = "A user, role:NAME, or * for every user.")
+    private static final Pattern NEEDS_QUOTES = Pattern.compile("[^\\p{L}\\p{N}._@+=:/*-]");
+
+    @Parameters(
+            index = "0",
+            paramLabel = "USER",
+            description = "A user, role:NAME, or * for every user. Write user:NAME if the name contains a colon.")
     private String subject = "";
 
     @Parameters(
@@ -42,6 +48,9 @@ final class RuleParameters {
     @Option(names = "--from", paramLabel = "ADDRESS", defaultValue = "", description = "Only from this IP address.")
     private String address = "";
 
+    @Option(names = "--exact", description = "NAME is a whole name, although it ends with *.")
+    private boolean isExact;
+
     /** Returns the rules, or throws {@link IllegalArgumentException} with what is wrong. */
     List<Rule> rules(boolean isDenied) {
         if (kind == Kind.CLUSTER ? name != null : name == null || name.isEmpty()) {
@@ -49,7 +58,7 @@ final class RuleParameters {
                     kind == Kind.CLUSTER ? "the cluster has no name" : "a name or * must follow");
         }
         String text = name == null ? "" : name;
-        boolean isPrefix = text.endsWith("*");
+        boolean isPrefix = text.endsWith("*") && !isExact;
         List<Rule> rules = new ArrayList<>();
         for (Operation operation : operations(isDenied)) {
             rules.add(new Rule(
@@ -85,16 +94,21 @@ final class RuleParameters {
 
     /** Returns a rule as the command that creates it takes it. */
     static String text(Access.Rule rule) {
-        String name = rule.kind() == Kind.CLUSTER ? "" : " " + rule.name() + (rule.isPrefix() ? "*" : "");
+        String name = rule.kind() == Kind.CLUSTER ? "" : " " + quoted(rule.name() + (rule.isPrefix() ? "*" : ""));
         return (rule.isDenied() ? "deny " : "allow ")
-                + rule.subject().replaceFirst("^user:", "")
+                + quoted(rule.subject().replaceFirst("^user:(?!.*:)", ""))
                 + " "
                 + word(rule.operation())
                 + " "
                 + rule.kind().name().toLowerCase(Locale.ROOT)
                 + name
+                + (!rule.isPrefix() && rule.name().endsWith("*") ? " --exact" : "")
                 + (rule.address().isEmpty() ? "" : " --from " + rule.address())
                 + (rule.namespace().isEmpty() ? "" : " --namespace " + rule.namespace());
+    }
+
+    private static String quoted(String word) {
+        return NEEDS_QUOTES.matcher(word).find() ? "'" + word.replace("'", "'\\''") + "'" : word;
     }
 
     static String word(Operation operation) {

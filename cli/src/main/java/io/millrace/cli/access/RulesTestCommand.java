@@ -67,8 +67,8 @@ final class RulesTestCommand extends ClientCommand {
     }
 
     private static Expectation parse(String line) {
-        String[] words = line.split("\\s+");
-        if (words.length < 4 || words.length > 5 || !(words[0].equals(ALLOWED) || words[0].equals(REFUSED))) {
+        String[] words = line.split("\\s+", 5); // the name is the rest of the line
+        if (words.length < 4 || !(words[0].equals(ALLOWED) || words[0].equals(REFUSED))) {
             throw new IllegalArgumentException("'" + line + "' is not 'allowed|refused USER ACTION KIND [NAME]'");
         }
         Access.Operation operation = RuleParameters.operation(words[2]);

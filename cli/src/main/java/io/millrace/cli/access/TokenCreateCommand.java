@@ -5,9 +5,11 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Quantities;
 import io.millrace.client.Access;
 import io.millrace.client.MillraceClient;
+import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -44,6 +46,9 @@ final class TokenCreateCommand extends ClientCommand {
             description = "The same for less than a day, such as 15m.")
     private @Nullable Duration lifetime;
 
+    @Mixin
+    private CurrentPassword current = new CurrentPassword();
+
     @Override
     protected void check() {
         if (days < 1) {
@@ -52,11 +57,19 @@ final class TokenCreateCommand extends ClientCommand {
     }
 
     @Override
-    protected ExitCode run(MillraceClient client) {
+    protected ExitCode run(MillraceClient client) throws IOException {
+        Access.Identity caller = client.access().whoAmI();
+        String proof = current.read(terminal, caller);
         Access.Login token =
-                client.access().createToken(user, name, lifetime == null ? Duration.ofDays(days) : lifetime);
+                client.access().createToken(user, name, lifetime == null ? Duration.ofDays(days) : lifetime, proof);
         terminal.out().println(token.token());
         terminal.err().println("valid until " + token.expires());
+        if (proof.isEmpty() && CurrentPassword.isNeeded(caller)) {
+            terminal.err()
+                    .println(
+                            "The token ends with your login. For one that does not, add --current-password-file, or ask"
+                                    + " an administrator.");
+        }
         return ExitCode.OK;
     }
 }

@@ -12,12 +12,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "alter",
-        header = "Change the roles of a user, its namespace, or whether it is an administrator.",
+        header = "Change the roles of a user, its namespace, or whether it is an administrator or disabled.",
         footer = {
             "",
             "Examples:",
             "  millrace user alter bob --add-role billing --remove-role sales",
-            "  millrace user alter bob --admin=false"
+            "  millrace user alter bob --admin=false",
+            "  millrace user alter bob --disabled=true"
         })
 final class UserAlterCommand extends ClientCommand {
     @Parameters(paramLabel = "NAME", description = "The user.")
@@ -33,6 +34,13 @@ final class UserAlterCommand extends ClientCommand {
     private @Nullable Boolean isAdministrator;
 
     @Option(
+            names = "--disabled",
+            arity = "1",
+            paramLabel = "true|false",
+            description = "Whether its logins are refused. Its tokens and rules are kept.")
+    private @Nullable Boolean isDisabled;
+
+    @Option(
             names = "--move-to",
             paramLabel = "NAMESPACE",
             description = "The namespace of its clients that name none. Its rules stay where they are.")
@@ -40,8 +48,12 @@ final class UserAlterCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (added.isEmpty() && removed.isEmpty() && isAdministrator == null && namespace == null) {
-            throw usage("--add-role, --remove-role, --admin or --move-to must follow");
+        if (added.isEmpty()
+                && removed.isEmpty()
+                && isAdministrator == null
+                && isDisabled == null
+                && namespace == null) {
+            throw usage("--add-role, --remove-role, --admin, --disabled or --move-to must follow");
         }
     }
 
@@ -52,6 +64,9 @@ final class UserAlterCommand extends ClientCommand {
         }
         if (isAdministrator != null) {
             client.access().setAdministrator(name, isAdministrator);
+        }
+        if (isDisabled != null) {
+            client.access().setDisabled(name, isDisabled);
         }
         if (namespace != null) {
             client.access().setNamespace(name, namespace);

@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete",
-        header = "Delete a user with its tokens and its rules.",
+        header = "Delete a user with its tokens and the rules that allow it something.",
         footer = {"", "Examples:", "  millrace user delete bob"})
 final class UserDeleteCommand extends ClientCommand {
     @Parameters(paramLabel = "NAME", description = "The user.")

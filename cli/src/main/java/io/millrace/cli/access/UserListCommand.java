@@ -24,7 +24,7 @@ final class UserListCommand extends ListingCommand {
         Table table = new Table("USER", "METHOD", "ADMIN", "ROLES", "PASSWORD", ">TOKENS", "NAMESPACE");
         users.forEach(user -> table.row(
                 user.name(),
-                user.method().name().toLowerCase(Locale.ROOT),
+                user.method().name().toLowerCase(Locale.ROOT) + (user.isDisabled() ? " (disabled)" : ""),
                 user.isAdministrator() ? "yes" : "",
                 String.join(", ", user.roles()),
                 user.hasPassword() ? "yes" : "",

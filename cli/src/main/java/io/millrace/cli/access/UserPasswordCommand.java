@@ -19,9 +19,13 @@ final class UserPasswordCommand extends ClientCommand {
     @Mixin
     private PasswordOptions password = new PasswordOptions();
 
+    @Mixin
+    private CurrentPassword current = new CurrentPassword();
+
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        client.access().changePassword(name, password.read(terminal, name, true));
+        String proof = current.read(terminal, client.access().whoAmI());
+        client.access().changePassword(name, password.read(terminal, name, true), proof);
         terminal.out().println("changed the password of " + name);
         return ExitCode.OK;
     }

@@ -21,6 +21,8 @@ final class RuleParametersTest {
     @CsvSource({
         "billing read topic orders-*, allow billing read topic orders-*; allow billing describe_configs topic orders-*",
         "billing read group billing, allow billing read group billing",
+        "user:system:ci read queue celery@a.pidbox, allow user:system:ci read queue celery@a.pidbox",
+        "auth0|7 read queue all* --exact, allow 'auth0|7' read queue all* --exact",
         "role:ops manage cluster, allow role:ops manage cluster",
         "* describe topic * --from 10.0.0.7, allow * describe topic * --from 10.0.0.7"
     })

@@ -164,7 +164,7 @@ public final class ConnectionLogin {
         return Base64.getEncoder().encodeToString(random);
     }
 
-    /** Receives a message of the login. The answer is null if the login is refused, and OVERLOADED is a failure. */
+    /** Receives a message of the login. The answer is null if the login is refused. It fails if the client may retry. */
     public CompletableFuture<byte @Nullable []> receive(byte[] message) {
         Attempt begun = attempt;
         CompletableFuture<Attempt.Step> step;
@@ -182,7 +182,8 @@ public final class ConnectionLogin {
             }
             hasFailed = true;
             Fault fault = failure == null ? null : Waiting.faultOf(failure, "");
-            if (fault != null && fault.code() == ErrorCode.OVERLOADED) {
+            if (fault != null
+                    && (fault.code() == ErrorCode.OVERLOADED || fault.code() == ErrorCode.SHARD_UNAVAILABLE)) {
                 throw fault.asException();
             }
             LOG.debug("A login of {} is refused", address, failure);

@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.access.AccessImage;
+import io.millrace.broker.access.DeletedUser;
 import io.millrace.broker.access.Rule;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
@@ -22,6 +23,9 @@ public final class AccessChanges {
     static final int MAX_USERS = 10_000;
     static final int MAX_RULES = 10_000;
 
+    /** Maximum number of characters in the names of all rules. */
+    static final int MAX_RULE_CHARACTERS = 4 << 20;
+
     /** Maximum number of sessions of a user, and of its other tokens. */
     static final int MAX_TOKENS = 100;
 
@@ -41,17 +45,25 @@ public final class AccessChanges {
                     ? "A user of this name exists."
                     : "The user is not changed, because another change came first. Try again.";
         }
+        if (fault == null
+                && known == null
+                && user.certificatesSinceMillis() < access.certificatesSinceMillis(user.name())) {
+            fault = "The user is not created, because a user of this name has just been deleted. Try again.";
+        }
         if (fault == null && replaced != null && known == null) {
             fault = "There is no such user.";
         }
         if (fault == null && known == null && access.users().size() >= MAX_USERS) {
             fault = "There are " + MAX_USERS + " users, which is the maximum.";
         }
-        if (fault == null && known != null && !user.isAdministrator() && isLastAdministrator(access, known)) {
+        if (fault == null && known != null && !isAdministrator(user) && isLastAdministrator(access, known)) {
             fault = "This is the last administrator. Create another one first.";
         }
         if (fault != null) {
             return refused("user/" + user.name(), fault);
+        }
+        if (!user.fitsSecondFormats() && image.formats() < Formats.THIRD) {
+            return needsThirdFormats();
         }
         if (!image.namespaces().contains(user.namespace())) {
             return new Outcome.Refused(user.namespace().unknown());
@@ -68,23 +80,45 @@ public final class AccessChanges {
         return changed(image, next);
     }
 
-    /** Removes a user with its tokens and its rules. */
+    /**
+     * Removes a user with its tokens and its rules. From formats 3 on, what restricts its name stays: the DENY rules, the
+     * revocation of certificates, and that it is disabled.
+     */
     public static Outcome removeUser(ClusterImage image, String name) {
-        User known = image.access().user(name);
+        AccessImage access = image.access();
+        User known = access.user(name);
         if (known == null) {
             return refused("user/" + name, "There is no such user.");
         }
-        return isLastAdministrator(image.access(), known)
-                ? refused("user/" + name, "This is the last administrator. Create another one first.")
-                : changed(image, image.access().withoutUser(name));
+        if (isLastAdministrator(access, known)) {
+            return refused("user/" + name, "This is the last administrator. Create another one first.");
+        }
+        AccessImage next = access.withoutUser(name);
+        if (image.formats() < Formats.THIRD) {
+            return changed(image, next);
+        }
+        DeletedUser deleted = DeletedUser.of(known);
+        if (deleted != null && access.deleted().size() >= MAX_USERS) {
+            return refused(
+                    "user/" + name,
+                    "The cluster keeps the revocations of " + MAX_USERS
+                            + " deleted users, which is the maximum. Disable the user instead.");
+        }
+        NavigableSet<Rule> rules = new TreeSet<>(next.storedRules());
+        rules.addAll(access.denials(known));
+        return changedRules(image, deleted == null ? next : next.withDeleted(deleted), rules);
     }
 
     private static boolean isLastAdministrator(AccessImage access, User user) {
-        return user.isAdministrator()
+        return isAdministrator(user)
                 && access.users().values().stream()
-                                .filter(User::isAdministrator)
+                                .filter(AccessChanges::isAdministrator)
                                 .count()
                         == 1;
+    }
+
+    private static boolean isAdministrator(User user) {
+        return user.isAdministrator() && !user.isDisabled();
     }
 
     /**
@@ -106,6 +140,15 @@ public final class AccessChanges {
                     ErrorCode.UNAUTHENTICATED,
                     "",
                     "The login is not valid, because the password has just changed. Log in with the new one."));
+        }
+        if (!token.parent().isEmpty() && image.formats() < Formats.THIRD) {
+            return needsThirdFormats();
+        }
+        if (!token.parent().isEmpty() && !access.tokens().containsKey(token.parent())) {
+            return new Outcome.Refused(Fault.of(
+                    ErrorCode.UNAUTHENTICATED,
+                    "",
+                    "No token is created, because the login has just ended. Log in again."));
         }
         Map<String, Token> next = new HashMap<>(access.tokens());
         next.values().removeIf(each -> each.isExpired(token.createdMillis()));
@@ -132,9 +175,12 @@ public final class AccessChanges {
 
     public static Outcome putRules(ClusterImage image, Collection<Rule> rules) {
         for (Rule rule : rules) {
-            String fault = rule.fault();
+            String fault = rule.formatFault();
             if (fault != null) {
                 return refused("rules", fault);
+            }
+            if (!rule.fitsSecondFormats() && image.formats() < Formats.THIRD) {
+                return needsThirdFormats();
             }
             if (!image.namespaces().contains(rule.namespace())) {
                 return new Outcome.Refused(rule.namespace().unknown());
@@ -144,9 +190,19 @@ public final class AccessChanges {
         if (!next.addAll(rules)) {
             return new Outcome.Unchanged();
         }
-        return next.size() > MAX_RULES
-                ? refused("rules", "There are at most " + MAX_RULES + " rules. Use prefixes and roles.")
-                : changed(image, image.access().withRules(next));
+        return changedRules(image, image.access(), next);
+    }
+
+    private static Outcome changedRules(ClusterImage image, AccessImage access, NavigableSet<Rule> rules) {
+        if (rules.size() > MAX_RULES) {
+            return refused("rules", "There are at most " + MAX_RULES + " rules. Use prefixes and roles.");
+        }
+        if (rules.stream().mapToLong(rule -> rule.name().length()).sum() > MAX_RULE_CHARACTERS) {
+            return refused(
+                    "rules",
+                    "The names in all rules have at most " + MAX_RULE_CHARACTERS + " characters. Use prefixes.");
+        }
+        return changed(image, access.withRules(rules));
     }
 
     public static Outcome removeRules(ClusterImage image, Collection<Rule> rules) {
@@ -162,6 +218,10 @@ public final class AccessChanges {
             return refused("cluster", "Users, tokens and rules need formats " + Formats.SECOND + ".");
         }
         return new Outcome.Changed(image.withAccess(next), -1);
+    }
+
+    private static Outcome needsThirdFormats() {
+        return refused("cluster", "The change needs formats " + Formats.THIRD + ".");
     }
 
     private static Outcome refused(String resource, String message) {

@@ -3,6 +3,7 @@ package io.millrace.broker.metadata.replica;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.millrace.broker.access.AccessImage;
+import io.millrace.broker.access.DeletedUser;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
@@ -38,6 +39,7 @@ final class AccessCodec {
     static List<AccessRows> parts(AccessImage access, int bytes) {
         List<Message> rows = new ArrayList<>();
         access.users().values().forEach(user -> rows.add(row(user)));
+        access.deleted().values().forEach(user -> rows.add(row(user)));
         access.tokens().values().forEach(token -> rows.add(row(token)));
         access.storedRules().forEach(rule -> rows.add(row(rule)));
         return rows.isEmpty()
@@ -68,10 +70,19 @@ final class AccessCodec {
             return AccessImage.EMPTY;
         }
         Map<String, User> byName = new HashMap<>();
-        users.forEach(row -> byName.put(row.getName(), user(row)));
+        Map<String, DeletedUser> deleted = new HashMap<>();
+        for (UserRow row : users) {
+            if (row.getDeleted()) {
+                deleted.put(
+                        row.getName(),
+                        new DeletedUser(row.getName(), row.getCertificatesSinceMillis(), row.getDisabled()));
+            } else {
+                byName.put(row.getName(), user(row));
+            }
+        }
         Map<String, Token> byId = new HashMap<>();
         tokens.forEach(row -> byId.put(row.getId(), token(row)));
-        return new AccessImage(byName, byId, new TreeSet<>(rules(rules)));
+        return new AccessImage(byName, deleted, byId, new TreeSet<>(rules(rules)));
     }
 
     static UserRow row(User user) {
@@ -88,6 +99,16 @@ final class AccessCodec {
                 .setNamespace(user.namespace().stored())
                 .setCertificatesSinceMillis(user.certificatesSinceMillis())
                 .addAllVerifiers(verifierRows(user.verifiers()))
+                .setDisabled(user.isDisabled())
+                .build();
+    }
+
+    static UserRow row(DeletedUser user) {
+        return UserRow.newBuilder()
+                .setName(user.name())
+                .setCertificatesSinceMillis(user.certificatesSinceMillis())
+                .setDisabled(user.isDisabled())
+                .setDeleted(true)
                 .build();
     }
 
@@ -121,7 +142,8 @@ final class AccessCodec {
                 row.getAdministrator(),
                 verifiers(row.getVerifiersList()),
                 row.getCertificatesSinceMillis(),
-                Namespace.ofStored(row.getNamespace()));
+                Namespace.ofStored(row.getNamespace()),
+                row.getDisabled());
     }
 
     private static ScramVerifier verifier(VerifierRow row) {
@@ -148,6 +170,7 @@ final class AccessCodec {
                 .setCreatedMillis(token.createdMillis())
                 .setExpiresMillis(token.expiresMillis())
                 .setHash(sealed(token.hash()))
+                .setParent(token.parent())
                 .build();
     }
 
@@ -159,7 +182,8 @@ final class AccessCodec {
                 row.getSession(),
                 row.getCreatedMillis(),
                 row.getExpiresMillis(),
-                secret(row.getHash()));
+                secret(row.getHash()),
+                row.getParent());
     }
 
     static List<RuleRow> rows(Collection<Rule> rules) {

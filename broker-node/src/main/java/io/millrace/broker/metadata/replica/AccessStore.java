@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Stores an {@link AccessImage} as rows of the metadata shard. Keys: 'u' + name a user, 'k' + id a token, 'r' + value a
+ * Stores an {@link AccessImage} as rows of the metadata shard. Keys: 'u' + name a user, 'v' + name a deleted user, 'k' + id a token, 'r' + value a
  * rule. Pure.
  */
 final class AccessStore {
@@ -24,6 +24,9 @@ final class AccessStore {
     static AccessImage read(Rows rows) throws InvalidProtocolBufferException {
         List<UserRow> users = new ArrayList<>();
         for (byte[] value : MetadataRows.values(rows, 'u')) {
+            users.add(UserRow.parseFrom(value));
+        }
+        for (byte[] value : MetadataRows.values(rows, 'v')) {
             users.add(UserRow.parseFrom(value));
         }
         List<TokenRow> tokens = new ArrayList<>();
@@ -47,6 +50,12 @@ final class AccessStore {
                 'u',
                 before.users(),
                 after.users(),
+                user -> AccessCodec.row(user).toByteArray());
+        write(
+                rows,
+                'v',
+                before.deleted(),
+                after.deleted(),
                 user -> AccessCodec.row(user).toByteArray());
         write(
                 rows,

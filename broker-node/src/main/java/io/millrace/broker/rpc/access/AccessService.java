@@ -47,6 +47,7 @@ import io.millrace.v1.WhoAmIResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -134,9 +135,9 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
 
     @Override
     public void alterUser(AlterUserRequest request, StreamObserver<AlterUserResponse> observer) {
-        Unary.answer(observer, errors, () -> {
+        answerConfirmed(observer, request.getCurrentPassword(), caller -> {
             User user = admin.alterUser(
-                    Callers.current(),
+                    caller,
                     request.getName(),
                     new AccessAdmin.UserChange(
                             request.hasPassword() ? request.getPassword() : null,
@@ -144,11 +145,20 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
                             request.getAddRolesList(),
                             request.getRemoveRolesList(),
                             request.hasCertificatesSinceMillis() ? request.getCertificatesSinceMillis() : null,
-                            request.hasNamespace() ? new Namespace(request.getNamespace()) : null));
+                            request.hasNamespace() ? new Namespace(request.getNamespace()) : null,
+                            request.hasDisabled() ? request.getDisabled() : null));
             return AlterUserResponse.newBuilder()
                     .setUser(AccessWire.user(user, tokens(user)))
                     .build();
         });
+    }
+
+    /** Answers a call that may contain the caller's password, and needs no thread while its check waits. */
+    private <A> void answerConfirmed(StreamObserver<A> observer, String password, Function<Caller, A> call) {
+        Unary.answerLater(
+                observer,
+                errors,
+                () -> logins.confirm(Callers.current(), password).thenApply(call));
     }
 
     @Override
@@ -180,8 +190,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
 
     @Override
     public void createToken(CreateTokenRequest request, StreamObserver<CreateTokenResponse> observer) {
-        Unary.answer(observer, errors, () -> {
-            Caller caller = Callers.current();
+        answerConfirmed(observer, request.getCurrentPassword(), caller -> {
             AccessAdmin.NewToken created = admin.createToken(
                     caller,
                     request.getUser().isEmpty() ? caller.user() : request.getUser(),

@@ -42,6 +42,7 @@ final class AccessWire {
                 .setAdministrator(user.isAdministrator())
                 .setHasPassword(user.hasPassword())
                 .setTokens(tokens)
+                .setDisabled(user.isDisabled())
                 .setNamespace(user.namespace().name())
                 .setCertificatesSinceMillis(user.certificatesSinceMillis())
                 .build();
@@ -74,6 +75,7 @@ final class AccessWire {
                 .setUser(token.user())
                 .setName(token.name())
                 .setSession(token.isSession())
+                .setParent(token.parent())
                 .setCreatedMillis(token.createdMillis())
                 .setExpiresMillis(token.expiresMillis())
                 .build();

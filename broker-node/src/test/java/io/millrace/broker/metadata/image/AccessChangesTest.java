@@ -12,6 +12,7 @@ import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.replica.MetadataRows;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.storage.Family;
 import io.millrace.storage.index.MemoryRows;
@@ -21,6 +22,8 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class AccessChangesTest {
@@ -48,7 +51,7 @@ final class AccessChangesTest {
     }
 
     private static Token token(String id, String user, boolean isSession, long created) {
-        return new Token(id, user, "ci", isSession, created, created + 1_000, new Secret(new byte[32]));
+        return new Token(id, user, "ci", isSession, created, created + 1_000, new Secret(new byte[32]), "");
     }
 
     private static Rule rule(String subject, String prefix) {
@@ -140,20 +143,24 @@ final class AccessChangesTest {
 
     @Test
     void rowsAreThoseOfTheFirstReleaseWithUsers() throws IOException {
+        assertRows(GOLDEN, full());
+    }
+
+    private static void assertRows(Path golden, ClusterImage image) throws IOException {
         if (Boolean.getBoolean("millrace.rewrite")) {
-            Files.createDirectories(GOLDEN.getParent());
-            Files.writeString(GOLDEN, text(full()));
+            Files.createDirectories(golden.getParent());
+            Files.writeString(golden, text(image));
         }
-        assertThat(GOLDEN).hasContent(text(full()));
+        assertThat(golden).hasContent(text(image));
         MemoryRows rows = new MemoryRows();
-        for (String line : Files.readAllLines(GOLDEN)) {
+        for (String line : Files.readAllLines(golden)) {
             String[] words = line.split(" ");
             rows.put(
                     Family.COORDINATOR,
                     HexFormat.of().parseHex(words[0]),
                     HexFormat.of().parseHex(words[1]));
         }
-        assertThat(MetadataRows.read(rows)).isEqualTo(full());
+        assertThat(MetadataRows.read(rows)).isEqualTo(image);
     }
 
     @Test
@@ -165,5 +172,112 @@ final class AccessChangesTest {
         after = changed(AccessChanges.removeRules(after, List.of(rule("role:ops", ""))));
         MetadataRows.write(rows, before, after);
         assertThat(MetadataRows.read(rows)).isEqualTo(after);
+    }
+
+    private static ClusterImage third() {
+        return changed(full().raiseFormats(Formats.THIRD));
+    }
+
+    private static Token child(String id, String parent) {
+        return new Token(id, "ci", "", false, 5, 1_005, new Secret(new byte[32]), parent);
+    }
+
+    private static User external(String name, User.Method method, long since, boolean isDisabled, String... roles) {
+        return new User(name, method, Set.of(roles), false, List.of(), since, Namespace.DEFAULT, isDisabled);
+    }
+
+    private static Rule denial(String subject, String group) {
+        return new Rule(Rule.Effect.DENY, subject, Rule.ANY, Resource.Kind.GROUP, group, false, Operation.READ);
+    }
+
+    private static ClusterImage createdAndDeleted(ClusterImage image, User user) {
+        return changed(AccessChanges.removeUser(changed(AccessChanges.putUser(image, user, null)), user.name()));
+    }
+
+    @Test
+    void formats2TakeNothingThatTheirReleaseWouldRefuse() {
+        List<Function<ClusterImage, Outcome>> changes = List.of(
+                image -> AccessChanges.putUser(image, external("auth0|1", User.Method.OIDC, 0, false), null),
+                image -> AccessChanges.putUser(image, user("bob", false, "Sales Team"), null),
+                image -> AccessChanges.putUser(image, external("bob", User.Method.OIDC, 0, true), null),
+                image -> AccessChanges.putToken(image, child("a", "0011223344556677"), List.of()),
+                image -> AccessChanges.putRules(image, List.of(denial("role:/shop", "g"))),
+                image -> AccessChanges.putRules(image, List.of(denial("user:bob", "billing/eu"))));
+        for (Function<ClusterImage, Outcome> change : changes) {
+            assertThat(change.apply(full())).isInstanceOf(Outcome.Refused.class);
+            assertThat(change.apply(third())).isInstanceOf(Outcome.Changed.class);
+        }
+    }
+
+    @Test
+    void entriesOfFormats2AreAppliedAsTheirReleaseDid() {
+        Rule misspelt =
+                new Rule(Rule.Effect.DENY, "user:bob", "10.0.0.256", Resource.Kind.TOPIC, "t", false, Operation.READ);
+        assertThat(misspelt.fault()).contains("IP address");
+        ClusterImage image = changed(AccessChanges.putRules(full(), List.of(misspelt)));
+        image = createdAndDeleted(image, external("bob", User.Method.CERTIFICATE, 7, false));
+        assertThat(image.access()).isEqualTo(full().access());
+    }
+
+    @Test
+    void tokensLeaveWithTheirAncestors() {
+        ClusterImage image = changed(AccessChanges.putToken(third(), child("a", "0011223344556677"), List.of()));
+        image = changed(AccessChanges.putToken(image, child("b", "a"), List.of()));
+        image = changed(AccessChanges.putToken(image, child("own", ""), List.of()));
+        image = changed(AccessChanges.removeToken(image, "0011223344556677"));
+        assertThat(image.access().tokens()).containsOnlyKeys("own");
+        assertThat(AccessChanges.putToken(image, child("late", "a"), List.of())).isInstanceOf(Outcome.Refused.class);
+    }
+
+    @Test
+    void denialsOutlastTheirUserAndTheRolesInItsRow() {
+        ClusterImage image = changed(AccessChanges.putRules(
+                third(), List.of(denial("user:bob", "a"), denial("role:guest", "b"), rule("user:bob", ""))));
+        image = createdAndDeleted(image, external("bob", User.Method.OIDC, 0, false, "guest"));
+        assertThat(image.access().storedRules())
+                .filteredOn(rule -> rule.subject().equals("user:bob"))
+                .containsExactly(denial("user:bob", "a"), denial("user:bob", "b"));
+    }
+
+    @Test
+    void aDisabledNameStaysDisabledUntilItIsCreatedAgain() {
+        ClusterImage image = createdAndDeleted(third(), external("bob", User.Method.OIDC, 0, true));
+        assertThat(image.access().isDisabled("bob")).isTrue();
+        image = changed(AccessChanges.putUser(image, external("bob", User.Method.OIDC, 0, false), null));
+        assertThat(image.access().isDisabled("bob")).isFalse();
+        assertThat(image.access().deleted()).isEmpty();
+    }
+
+    @Test
+    void aNewUserCannotForgetTheRevocationOfADeletedOne() {
+        ClusterImage image = createdAndDeleted(third(), external("app", User.Method.CERTIFICATE, 7, false));
+        assertThat(AccessChanges.putUser(image, external("app", User.Method.CERTIFICATE, 0, false), null))
+                .isInstanceOf(Outcome.Refused.class);
+        assertThat(AccessChanges.putUser(image, external("app", User.Method.CERTIFICATE, 7, false), null))
+                .isInstanceOf(Outcome.Changed.class);
+    }
+
+    @Test
+    void theLastAdministratorCannotBeDisabled() {
+        User disabled = new User("ann", ANN.method(), ANN.roles(), true, ANN.verifiers(), 0, Namespace.DEFAULT, true);
+        assertThat(AccessChanges.putUser(third(), disabled, ANN)).isInstanceOf(Outcome.Refused.class);
+    }
+
+    @Test
+    void theNamesInAllRulesAreBounded() {
+        List<Rule> rules = IntStream.rangeClosed(0, AccessChanges.MAX_RULE_CHARACTERS / 32_000)
+                .mapToObj(i -> denial("user:u" + i, "g".repeat(32_000)))
+                .toList();
+        assertThat(AccessChanges.putRules(third(), rules.subList(0, 2))).isInstanceOf(Outcome.Changed.class);
+        assertThat(AccessChanges.putRules(third(), rules)).isInstanceOf(Outcome.Refused.class);
+    }
+
+    @Test
+    void rowsOfFormats3() throws IOException {
+        ClusterImage image = createdAndDeleted(third(), external("app", User.Method.CERTIFICATE, 7, false));
+        image = changed(AccessChanges.putUser(image, external("auth0|1", User.Method.OIDC, 0, true), null));
+        image = changed(AccessChanges.putToken(image, child("a", "0011223344556677"), List.of()));
+        image = changed(AccessChanges.putRules(image, List.of(denial("role:Sales Team", "billing/eu"))));
+        assertRows(Path.of("src", "test", "resources", "golden", "v3", "access.txt"), image);
     }
 }

@@ -30,7 +30,9 @@ final class Acls {
     /** Returns the ACL of a rule; null: Kafka does not know such a resource or operation. */
     static @Nullable AclBinding of(Rule rule) {
         ResourceType type = TYPES.get(rule.kind());
-        if (type == null || rule.operation() == Operation.MONITOR) {
+        // For Kafka the literal name * stands for all.
+        boolean isStar = !rule.isPrefix() && rule.name().equals(Rule.ANY);
+        if (type == null || rule.operation() == Operation.MONITOR || isStar) {
             return null;
         }
         boolean isAll = rule.isPrefix() && rule.name().isEmpty();

@@ -66,7 +66,7 @@ final class AclsTest {
         for (AclBinding acl : new AclBinding[] {
             acl(ResourceType.USER, "ann", PatternType.LITERAL, "User:ann"),
             acl(ResourceType.CLUSTER, "other", PatternType.LITERAL, "User:ann"),
-            acl(ResourceType.TOPIC, "a b", PatternType.LITERAL, "User:ann"),
+            acl(ResourceType.TOPIC, "a\nb", PatternType.LITERAL, "User:ann"),
             acl(ResourceType.TOPIC, "a", PatternType.LITERAL, "ann"),
         }) {
             assertThatIllegalArgumentException().isThrownBy(() -> Acls.rule(acl, Namespace.DEFAULT));

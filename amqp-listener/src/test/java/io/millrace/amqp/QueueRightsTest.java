@@ -1,0 +1,144 @@
+package io.millrace.amqp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import io.millrace.client.Access.Kind;
+import io.millrace.client.Access.Operation;
+import io.millrace.client.Access.Rule;
+import io.millrace.client.MillraceClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** No indirect way leads to the messages of a queue or an exchange that a user may not read. */
+final class QueueRightsTest {
+    @TempDir
+    static Path directory;
+
+    private static SecuredAmqp secured;
+    private static Connection ann;
+
+    @BeforeAll
+    static void start() throws Exception {
+        secured = new SecuredAmqp(directory, "audit.file=audit.log");
+        secured.user("ann", true);
+        secured.user("bob", false);
+        secured.access.addRules(List.of(
+                new Rule(false, "user:bob", "", Kind.TOPIC, "", true, Operation.ALL),
+                new Rule(false, "user:bob", "", Kind.QUEUE, "secret", true, Operation.CREATE),
+                new Rule(true, "user:bob", "", Kind.TOPIC, "secret", true, Operation.READ)));
+        ann = connect("ann");
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        ann.close();
+        secured.close();
+    }
+
+    private static Connection connect(String user) throws Exception {
+        return secured.clients(user, SecuredAmqp.PASSWORD, false).newConnection();
+    }
+
+    static List<String> names() {
+        return List.of("payroll", "hr/pay roll", "p".repeat(255));
+    }
+
+    @ParameterizedTest
+    @MethodSource("names")
+    void theRulesOfAQueueProtectItsTopic(String queue) throws Exception {
+        var unused = ann.createChannel().queueDeclare(queue, true, false, false, Map.of());
+        try (MillraceClient client = secured.connect("default", "")) {
+            String topic = client.queues().describe(queue).queue().topic();
+            assertThat(secured.access
+                            .explain("bob", Operation.READ, Kind.TOPIC, topic)
+                            .isAllowed())
+                    .isFalse();
+            secured.access.addRules(List.of(SecuredAmqp.rule("bob", Operation.READ, Kind.QUEUE, queue)));
+            assertThat(secured.access
+                            .explain("bob", Operation.READ, Kind.TOPIC, topic)
+                            .isAllowed())
+                    .isTrue();
+            assertThat(secured.access
+                            .explain("bob", Operation.WRITE, Kind.TOPIC, topic)
+                            .isAllowed())
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void creatingAQueueWithDeadLettersNeedsTheRightToReadIt() throws Exception {
+        Map<String, Object> arguments = Map.of("x-dead-letter-exchange", "amq.fanout");
+        try (Connection bob = connect("bob")) {
+            assertThatThrownBy(() -> bob.createChannel().queueDeclare("secret", true, false, false, arguments))
+                    .rootCause()
+                    .hasMessageContaining("read access to queue 'secret'");
+            var created = ann.createChannel().queueDeclare("secret", true, false, false, arguments);
+            assertThat(bob.createChannel()
+                            .queueDeclare("secret", true, false, false, arguments)
+                            .getQueue())
+                    .as("a producer declares what exists")
+                    .isEqualTo(created.getQueue());
+        }
+    }
+
+    @Test
+    void creatingAnExchangeWithAnAlternateNeedsTheRightToReadIt() throws Exception {
+        Map<String, Object> arguments = Map.of("alternate-exchange", "amq.fanout");
+        try (Connection bob = connect("bob")) {
+            assertThatThrownBy(() -> bob.createChannel().exchangeDeclare("secret", "direct", true, false, arguments))
+                    .rootCause()
+                    .hasMessageContaining("read access to exchange 'secret'");
+            var unused = ann.createChannel().exchangeDeclare("secret", "direct", true, false, arguments);
+            assertThat(bob.createChannel().exchangeDeclare("secret", "direct", true, false, arguments))
+                    .isNotNull();
+        }
+    }
+
+    @Test
+    void theAuditLogHasBindingsAndFailedChanges() throws Exception {
+        Channel channel = ann.createChannel();
+        var unused = channel.queueDeclare("audited", true, false, false, Map.of());
+        var unusedBind = channel.queueBind("audited", "amq.topic", "orders.#");
+        assertThatThrownBy(() -> channel.queueDeclare("audited", false, false, false, Map.of()))
+                .rootCause()
+                .hasMessageContaining("inequivalent");
+        assertThat(Files.readAllLines(directory.resolve("data/audit.log")))
+                .filteredOn(line -> line.contains("queue/audited"))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("CREATE", "allowed"),
+                        line -> assertThat(line).contains("queue.bind source=amq.topic routing-key=orders.#"),
+                        line -> assertThat(line).contains("CREATE", "failed"));
+    }
+
+    @Test
+    void theUserIdOfAMessageIsThatOfItsPublisher() throws Exception {
+        try (Connection bob = connect("bob")) {
+            Channel channel = bob.createChannel();
+            var unused = channel.confirmSelect();
+            channel.basicPublish(
+                    "amq.direct",
+                    "",
+                    new AMQP.BasicProperties.Builder().userId("bob").build(),
+                    new byte[0]);
+            channel.waitForConfirmsOrDie(30_000);
+            channel.basicPublish(
+                    "amq.direct",
+                    "",
+                    new AMQP.BasicProperties.Builder().userId("ann").build(),
+                    new byte[0]);
+            assertThatThrownBy(() -> channel.waitForConfirmsOrDie(30_000)).hasMessageContaining("reply-code=406");
+        }
+    }
+}

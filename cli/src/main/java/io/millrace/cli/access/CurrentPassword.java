@@ -1,0 +1,38 @@
+package io.millrace.cli.access;
+
+import io.millrace.cli.command.Terminal;
+import io.millrace.client.Access;
+import java.io.Console;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The password with which a user who is no administrator confirms a change that outlasts its login. */
+final class CurrentPassword {
+    @Option(
+            names = "--current-password-file",
+            paramLabel = "FILE",
+            description = "A file whose first line is your own password. Administrators need none.")
+    private @Nullable Path file;
+
+    /**
+     * Returns the password from the file, or asks for it at a terminal; empty: there is none.
+     *
+     * @param caller the user of the command
+     */
+    String read(Terminal terminal, Access.Identity caller) throws IOException {
+        if (file != null) {
+            return PasswordOptions.firstLine(Files.readString(file));
+        }
+        Console console = terminal.inIsTerminal() ? System.console() : null;
+        return console == null || !isNeeded(caller)
+                ? ""
+                : PasswordOptions.ask(console, "Current password of " + caller.name() + ": ");
+    }
+
+    static boolean isNeeded(Access.Identity caller) {
+        return !caller.name().isEmpty() && !caller.isAdministrator();
+    }
+}
