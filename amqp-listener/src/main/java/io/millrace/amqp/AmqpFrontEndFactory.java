@@ -7,13 +7,11 @@ import io.millrace.amqp.core.QueueCare;
 import io.millrace.amqp.core.QueueWays;
 import io.millrace.amqp.server.AmqpServer;
 import io.millrace.amqp.server.Services;
-import io.millrace.amqp.server.UncommittedBytes;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ProtocolPort;
 import io.millrace.broker.config.Setting;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndFactory;
@@ -81,8 +79,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 queues,
                 exchanges,
                 publisher,
-                core.budget(),
-                new UncommittedBytes(core.budget().limitBytes(MemoryBudget.Lane.APPEND) / 4),
+                core.admission(),
                 around.tls(),
                 core.clientLogins(),
                 core.namespaces(),
@@ -106,6 +103,11 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         repeat(around, care::deleteUnused, LOOK_PAUSE);
         repeat(around, publisher::reportExpiring, LOOK_PAUSE);
         around.metrics().gauge("millrace.amqp.connections", "Connections of AMQP clients", server::connections);
+        around.metrics()
+                .gauge(
+                        "millrace.amqp.state.bytes",
+                        "Estimated memory of AMQP channels, consumers, unacked messages, transactions and unsent replies",
+                        server::stateBytes);
         around.metrics()
                 .counter("millrace.amqp.late.acks", "Acks of AMQP clients whose leases had ended", server::lateAcks);
         return running;

@@ -1,7 +1,10 @@
 package io.millrace.amqp.core;
 
 import io.millrace.amqp.state.ExpectedBurst;
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
@@ -49,7 +52,7 @@ final class BatchSender {
     private static final long NO_PRODUCER = -1;
 
     private final Target target;
-    private final MemoryBudget memory;
+    private final Admission memory;
     private final EventLoop loop;
     private final InstantSource clock;
     private final LongSupplier nanos;
@@ -99,7 +102,7 @@ final class BatchSender {
     private static final class Batch {
         private final BatchBuilder records;
         private final List<Waiter> waiters;
-        private final MemoryBudget.Grant grant;
+        private final Grant grant;
         private int sequence;
         private long deadlineNanos;
         private @Nullable Fault fault;
@@ -108,7 +111,7 @@ final class BatchSender {
         /** Whether all earlier batches were stored when it was sent last. */
         private boolean wasNext;
 
-        Batch(BatchBuilder records, List<Waiter> waiters, MemoryBudget.Grant grant) {
+        Batch(BatchBuilder records, List<Waiter> waiters, Grant grant) {
             this.records = records;
             this.waiters = waiters;
             this.grant = grant;
@@ -120,7 +123,7 @@ final class BatchSender {
         }
     }
 
-    BatchSender(Target target, MemoryBudget memory, EventLoop loop, InstantSource clock, LongSupplier nanos) {
+    BatchSender(Target target, Admission memory, EventLoop loop, InstantSource clock, LongSupplier nanos) {
         this.target = target;
         this.memory = memory;
         this.loop = loop;
@@ -180,7 +183,7 @@ final class BatchSender {
         }
         burst.batched(some.size());
         int capacity = (int) bytes;
-        memory.take(MemoryBudget.Lane.APPEND, capacity, loop, grant -> {
+        memory.admit(Caller.BROKER, Lane.APPEND, capacity, loop, grant -> {
             BatchBuilder records = new BatchBuilder(capacity);
             long now = clock.millis();
             some.forEach(waiter -> records.append(now, null, waiter.body(), waiter.headers()));

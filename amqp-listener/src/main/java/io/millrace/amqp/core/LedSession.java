@@ -2,6 +2,7 @@ package io.millrace.amqp.core;
 
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
@@ -63,6 +64,9 @@ final class LedSession {
 
     /** Receives what the queue sends, on the event loop. */
     interface Receiver {
+        /** Returns the memory for deliveries. Called on any thread. */
+        DeliveryWindow window();
+
         void delivered(List<Delivery> deliveries);
 
         void drained();
@@ -152,6 +156,11 @@ final class LedSession {
                     task.run();
                 }
             });
+        }
+
+        @Override
+        public DeliveryWindow window() {
+            return receiver.window();
         }
 
         @Override

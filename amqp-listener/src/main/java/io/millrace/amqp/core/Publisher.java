@@ -2,13 +2,15 @@ package io.millrace.amqp.core;
 
 import io.millrace.amqp.wire.Properties;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.netty.channel.EventLoopGroup;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -31,10 +33,10 @@ public final class Publisher {
     private final InstantSource clock;
     private final LongSupplier nanos;
     /**
-     * Limits the batches of all queues, since each queue copies a message. It is separate from the broker's budget, of which
+     * Limits the batches of all queues, since each queue copies a message. It is separate from the broker's admission, of which
      * the waiting messages may hold all.
      */
-    private final MemoryBudget batchMemory;
+    private final Admission batchMemory;
 
     private final FullQueues full = new FullQueues();
     private final Map<UUID, BatchSender> senders = new ConcurrentHashMap<>();
@@ -47,7 +49,7 @@ public final class Publisher {
     public Publisher(
             Core core, QueueWays ways, EventLoopGroup loops, Executor calls, InstantSource clock, LongSupplier nanos) {
         this.core = core;
-        this.batchMemory = new MemoryBudget(core.budget().limitBytes(MemoryBudget.Lane.APPEND));
+        this.batchMemory = new Admission(core.admission().limitBytes(Lane.APPEND), 0, Duration.ZERO);
         this.ways = ways;
         this.loops = loops;
         this.calls = calls;

@@ -1,6 +1,8 @@
 package io.millrace.amqp.core;
 
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryWindow;
+import io.millrace.broker.queue.worker.Reservation;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.error.ErrorCode;
@@ -54,6 +56,9 @@ public final class QueueWorker {
 
     /** Receives what the queue sends, on the connection's event loop. */
     public interface Client {
+        /** Returns the memory for deliveries. Called on any thread. */
+        DeliveryWindow window();
+
         void delivered(QueueWorker worker, List<Arrived> messages);
 
         /** No further message comes until there is new credit. */
@@ -72,8 +77,18 @@ public final class QueueWorker {
         void ackedLate();
     }
 
-    /** A message that was delivered. */
-    public record Arrived(Held held, Message message) {
+    /**
+     * A message that was delivered.
+     *
+     * @param memory to be closed when the socket has taken the message, or it is not sent
+     */
+    public record Arrived(Held held, Message message, Reservation memory) {
+        /** Releases the memory of messages that are not sent, and returns what remains of them. */
+        public static List<Held> unsent(List<Arrived> messages) {
+            messages.forEach(one -> one.memory().close());
+            return messages.stream().map(Arrived::held).toList();
+        }
+
         public boolean isRedelivered() {
             return held.attempt() > 1;
         }
@@ -116,6 +131,11 @@ public final class QueueWorker {
 
     private final class Receiver implements LedSession.Receiver {
         @Override
+        public DeliveryWindow window() {
+            return client.window();
+        }
+
+        @Override
         public void delivered(List<Delivery> deliveries) {
             List<Arrived> all = new ArrayList<>(deliveries.size());
             for (Delivery delivery : deliveries) {
@@ -135,7 +155,8 @@ public final class QueueWorker {
                             Delivery.sizeOf(delivery.record())),
                     queue.declared().isQuorum() && delivery.failures() > 0
                             ? message.returned(delivery.failures())
-                            : message);
+                            : message,
+                    delivery.memory());
         }
 
         @Override

@@ -1,30 +1,33 @@
 package io.millrace.amqp.server;
 
 import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.LimitedServerChannel;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /** The server for AMQP clients. A fixed number of threads serves all connections. */
 public final class AmqpServer implements AutoCloseable {
-    /** A client that does not read its replies is not read beyond this size. */
-    private static final WriteBufferWaterMark UNREAD = new WriteBufferWaterMark(1 << 20, 4 << 20);
+    /** Further frames wait in the {@link Outbox}. */
+    private static final WriteBufferWaterMark UNREAD = new WriteBufferWaterMark(16 << 10, 32 << 10);
 
     private static final InetAddress IPV4 = address(127, 0, 0, 1);
     private static final InetAddress IPV6 = address(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -33,33 +36,34 @@ public final class AmqpServer implements AutoCloseable {
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final List<Channel> servers = new ArrayList<>();
     private final LongAdder lateAcks = new LongAdder();
+    private final Map<EventLoop, Turns> turns = new ConcurrentHashMap<>();
+    private final Quotas quotas;
 
     public AmqpServer(EventLoopGroup loops, Services services, ConnectionLimit limit) {
+        this.quotas = Quotas.of(services.admission());
         this.bootstrap = new ServerBootstrap()
                 .group(loops)
-                .channel(NioServerSocketChannel.class)
+                .channelFactory(() -> new LimitedServerChannel(limit, channel -> {}))
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNREAD)
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        if (!limit.admit(channel)) {
-                            return;
-                        }
                         connections.add(channel);
                         services.logins().accepted(channel);
                         services.tls().accept(channel);
-                        FrameDecoder decoder = new FrameDecoder();
-                        channel.pipeline().addLast(decoder, new Connection(services, decoder, channel, lateAcks));
+                        Turns ofLoop = turns.computeIfAbsent(channel.eventLoop(), Turns::new);
+                        channel.pipeline()
+                                .addLast(new Connection(services, channel, quotas.newShares(), ofLoop, lateAcks));
                     }
                 });
         services.publisher().onBlocked(() -> each(Connection::diskFull));
     }
 
     /**
-     * Listens on an address; on the loopback interface also on its IPv6 address, which some clients try first. Not every
-     * system has one.
+     * Listens on an address; for a loopback address also on 127.0.0.1 and ::1, where possible. Some clients try
+     * IPv6 first, and not every system has it.
      *
      * @param wanted 0: any free port
      * @return the port; -1: it is in use
@@ -67,18 +71,18 @@ public final class AmqpServer implements AutoCloseable {
     public int listen(String host, int wanted) {
         InetSocketAddress given = new InetSocketAddress(host, wanted);
         boolean isLocal = given.getAddress() != null && given.getAddress().isLoopbackAddress();
-        var bound = bootstrap
-                .bind(isLocal ? new InetSocketAddress(IPV4, wanted) : given)
-                .awaitUninterruptibly();
+        var bound = bootstrap.bind(given).awaitUninterruptibly();
         if (!bound.isSuccess()) {
             return -1;
         }
         servers.add(bound.channel());
         int port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
-        if (isLocal) {
-            var second = bootstrap.bind(new InetSocketAddress(IPV6, port)).awaitUninterruptibly();
-            if (second.isSuccess()) {
-                servers.add(second.channel());
+        for (InetAddress other : List.of(IPV4, IPV6)) {
+            if (isLocal && !other.equals(given.getAddress())) {
+                var further = bootstrap.bind(new InetSocketAddress(other, port)).awaitUninterruptibly();
+                if (further.isSuccess()) {
+                    servers.add(further.channel());
+                }
             }
         }
         return port;
@@ -98,6 +102,11 @@ public final class AmqpServer implements AutoCloseable {
 
     public int connections() {
         return connections.size();
+    }
+
+    /** Returns the estimated memory of what clients hold apart from admitted messages. */
+    public long stateBytes() {
+        return quotas.usedBytes();
     }
 
     /** Returns the number of acks that had no effect, since the leases of their messages had ended. */

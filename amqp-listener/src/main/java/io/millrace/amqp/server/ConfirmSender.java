@@ -1,10 +1,8 @@
 package io.millrace.amqp.server;
 
 import io.millrace.amqp.state.Confirms;
-import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.error.Fault;
-import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -49,14 +47,12 @@ final class ConfirmSender {
         if (isEnded) {
             return;
         }
-        ByteBuf out = connection.socket().alloc().buffer();
         for (Confirms.Confirm one : confirms.take()) {
-            FrameWriter.method(
-                    out,
+            connection.send(
                     channel,
                     one.isStored() ? ServerMethod.ack(one.number(), one.multiple()) : ServerMethod.nack(one.number()));
         }
-        var unused = connection.socket().writeAndFlush(out);
+        connection.outbox().flush();
     }
 
     void end() {

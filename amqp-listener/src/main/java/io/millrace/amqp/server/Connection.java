@@ -12,13 +12,12 @@ import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.login.Logins;
+import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
@@ -26,8 +25,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,47 +36,71 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The connection of one client, with all its channels. Methods run one after the other: while one waits for the broker,
- * the next frames wait, and the socket is not read. All of it runs on the socket's event loop; other threads only submit
+ * the next frames wait, and the socket is not read. Unsent deliveries do not stop the reading, since some clients read
+ * only after their own write has ended. All of it runs on the socket's event loop; other threads only submit
  * tasks to it.
  */
 final class Connection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
-    private static final byte[] PROTOCOL = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
     private static final int CLOSE_SECONDS = 5;
     private static final int BLOCKED_MILLIS = 200;
+    private static final int UNACKED_MILLIS = 50;
+
+    /** Further channel errors of a connection are logged at DEBUG, so that a client cannot fill the log. */
+    private static final int LOGGED_ERRORS = 20;
 
     /** RabbitMQ's text, which programs match. */
     private static final String SHUTDOWN = "broker forced connection closure with reason 'shutdown'";
 
     private final Services services;
-    private final FrameDecoder decoder;
     private final Channel socket;
     private final LongAdder lateAcks;
     private final AmqpLogins logins;
     private final Handshake handshake = new Handshake();
     private final KeepAlive keepAlive;
-    private final BodyMemory memory;
+    private final Quotas.Shares quotas;
+    private final Turns turns;
+    private final Inbox inbox;
+    private final Outbox outbox;
     private final UUID id = UUID.randomUUID();
     private final Map<Integer, ClientChannel> channels = new HashMap<>();
-    private final Deque<Object> waiting = new ArrayDeque<>();
     private int holds;
+    private int channelErrors;
+
+    /** The time that the connection has taken of its slice. */
+    private long spentNanos;
+
+    private boolean isGreeted;
     private boolean isBlocked;
+    private boolean isHeldByDisk;
     private boolean isRunning;
     private boolean isClosing;
     private Caller caller = Caller.UNKNOWN;
     private @Nullable Future<?> loginWatch;
 
-    Connection(Services services, FrameDecoder decoder, Channel socket, LongAdder lateAcks) {
+    /** Null until the first channel needs them: they are charged to the user. */
+    private @Nullable Windows windows;
+
+    /**
+     * @param all limits the unsent messages of the connection
+     * @param consumers the same window for consumers, which pauses while too many messages are unacked
+     */
+    record Windows(SendWindow all, PausableWindow consumers) {}
+
+    Connection(Services services, Channel socket, Quotas.Shares quotas, Turns turns, LongAdder lateAcks) {
         this.services = services;
-        this.decoder = decoder;
         this.socket = socket;
         this.lateAcks = lateAcks;
         this.logins = new AmqpLogins(services.logins());
         this.keepAlive = new KeepAlive(this, services.nanos());
-        this.memory = new BodyMemory(services.budget(), loop(), services.maxBodyBytes());
+        this.quotas = quotas;
+        this.turns = turns;
+        this.inbox = new Inbox(this, this::resume);
+        this.outbox = new Outbox(socket, quotas.replies(), this::resume);
     }
 
     EventLoop loop() {
@@ -114,8 +135,24 @@ final class Connection extends ChannelInboundHandlerAdapter {
         return lateAcks;
     }
 
-    BodyMemory memory() {
-        return memory;
+    Quotas.Shares quotas() {
+        return quotas;
+    }
+
+    Inbox inbox() {
+        return inbox;
+    }
+
+    Windows windows() {
+        if (windows == null) {
+            SendWindow all = new SendWindow(services.admission(), caller, this::evict);
+            windows = new Windows(all, new PausableWindow(all));
+        }
+        return windows;
+    }
+
+    Outbox outbox() {
+        return outbox;
     }
 
     Handshake handshake() {
@@ -134,10 +171,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext any, Object message) {
-        if (message instanceof Frame.OfHeartbeat beat && beat.channel() == 0) {
-            return; // it has no reply, so a client with a full socket is read until its next method
-        }
-        waiting.add(message);
+        inbox.add((ByteBuf) message);
         run();
     }
 
@@ -148,24 +182,44 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void flush() {
+        spentNanos = 0;
         channels.values().forEach(ClientChannel::flush);
-        socket.flush();
+        outbox.flush();
     }
 
     /** Runs the methods that have arrived. One that ends within this call is followed by the next one here. */
     private void run() {
-        if (!isRunning) {
-            isRunning = true;
-            while (holds == 0 && !waiting.isEmpty()) {
-                receive(waiting.remove());
-            }
-            isRunning = false;
-            readOn();
+        if (isRunning) {
+            return;
         }
+        isRunning = true;
+        try {
+            long start = services.nanos().getAsLong() - spentNanos;
+            while (mayReceive() && receiveNext()) {
+                spentNanos = services.nanos().getAsLong() - start;
+                if (spentNanos > Turns.SLICE_NANOS && holds == 0) {
+                    hold();
+                    turns.add(this::release);
+                }
+            }
+        } catch (RuntimeException e) {
+            LOG.error("A frame of {} could not be processed; the connection is closed", this, e);
+            inbox.discard();
+            fail(
+                    new AmqpException(ReplyCode.INTERNAL_ERROR, "a frame could not be processed; see the broker's log"),
+                    0);
+        } finally {
+            isRunning = false;
+        }
+        readOn();
+    }
+
+    private boolean mayReceive() {
+        return holds == 0 && outbox.hasRoomForReplies();
     }
 
     private void readOn() {
-        socket.config().setAutoRead(holds == 0 && socket.isWritable());
+        socket.config().setAutoRead(mayReceive() && !inbox.isWaitingForMemory());
     }
 
     boolean isReading() {
@@ -175,9 +229,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext any) {
         keepAlive.writable(socket.isWritable());
-        if (socket.isWritable()) {
-            readOn();
-        }
+        outbox.flush();
     }
 
     /** Receives nothing until {@link #release} is called as often. */
@@ -190,29 +242,68 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     void release() {
         holds--;
+        resume();
+    }
+
+    private void resume() {
         if (!isRunning) {
             keepAlive.received();
+            spentNanos = 0;
             run();
             flush();
         }
     }
 
-    /** Receives nothing while a disk is full. Called for each message that the client publishes. */
+    // ---- unacked messages
+
+    /** Pauses the consumers while the unacked messages exceed the connection's quota. */
+    void checkUnacked() {
+        PausableWindow consumers = windows().consumers();
+        if (!consumers.isPaused() && !quotas.unacked().hasRoom()) {
+            consumers.pause();
+            resumeConsumersLater();
+        }
+    }
+
+    /** Polls, because other connections free the quota too. */
+    private void resumeConsumersLater() {
+        var unused = loop().schedule(
+                        () -> {
+                            if (quotas.unacked().hasRoom()) {
+                                windows().consumers().resume();
+                            } else if (socket.isActive()) {
+                                resumeConsumersLater();
+                            }
+                        },
+                        UNACKED_MILLIS,
+                        TimeUnit.MILLISECONDS);
+    }
+
+    // ---- full disk
+
+    /** Receives nothing while a disk is full. Called for each message that the client begins. */
     void holdWhileBlocked() {
+        tellIfBlocked();
+        if (isBlocked && !isHeldByDisk) {
+            isHeldByDisk = true;
+            hold();
+        }
+    }
+
+    /** Tells the client of a full disk if it has a message that waits. */
+    void diskFull() {
+        if (channels.values().stream().anyMatch(ClientChannel::hasWaitingMessages)) {
+            tellIfBlocked();
+        }
+    }
+
+    void tellIfBlocked() {
         if (services.publisher().isBlocked() && !isBlocked) {
             isBlocked = true;
-            hold();
             if (handshake.takesBlocks()) {
                 send(0, ServerMethod.blocked("low on disk"));
             }
             lookLater();
-        }
-    }
-
-    /** Blocks the connection if the full disk affects a message that it has published already. */
-    void diskFull() {
-        if (channels.values().stream().anyMatch(ClientChannel::hasWaitingMessages)) {
-            holdWhileBlocked();
         }
     }
 
@@ -229,8 +320,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (handshake.takesBlocks()) {
             send(0, ServerMethod.unblocked());
         }
-        release();
+        if (isHeldByDisk) {
+            isHeldByDisk = false;
+            release();
+        }
     }
+
+    // ---- methods
 
     /** Runs {@code then} with the result of a call, and receives nothing until then. */
     <T> void await(int channel, int method, String queue, CompletableFuture<T> call, Consumer<T> then) {
@@ -249,20 +345,39 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }));
     }
 
-    private void receive(Object message) {
-        if (message instanceof Frame frame) {
-            try {
-                receive(frame);
-            } catch (AmqpException e) {
-                failed(frame.channel(), frame instanceof Frame.OfMethod called ? called.id() : 0, e);
-            }
-        } else if (message instanceof AmqpException damaged) {
-            fail(damaged, 0);
-        } else if (message == FrameDecoder.Greeting.AMQP_0_9_1) {
-            send(0, Handshake.start(services.product(), logins.mechanisms(certificate())));
-        } else {
-            end(Unpooled.wrappedBuffer(PROTOCOL));
+    /** Processes the next frame. Returns false if it has not arrived. */
+    private boolean receiveNext() {
+        if (!isGreeted) {
+            return greet();
         }
+        Frame frame;
+        try {
+            frame = inbox.next();
+        } catch (AmqpException damaged) {
+            fail(damaged, 0);
+            return false;
+        }
+        if (frame == null) {
+            return false;
+        }
+        try {
+            receive(frame);
+        } catch (AmqpException e) {
+            failed(frame.channel(), frame instanceof Frame.OfMethod called ? called.id() : 0, e);
+        }
+        return true;
+    }
+
+    private boolean greet() {
+        Boolean isAmqp = inbox.protocol();
+        isGreeted = isAmqp != null;
+        if (Boolean.TRUE.equals(isAmqp)) {
+            send(0, Handshake.start(services.product(), logins.mechanisms(certificate())));
+        } else if (isGreeted) {
+            inbox.discard();
+            outbox.reply(FrameWriter.protocol(), isWritten -> disconnect());
+        }
+        return isGreeted;
     }
 
     /** Runs a method of a channel, and sends the protocol's reply if it fails. */
@@ -280,7 +395,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (failed == null || why.closesConnection()) {
             fail(why, method);
         } else {
-            LOG.info("Channel {} of {} is closed: {}", channel, this, why.text());
+            LOG.atLevel(channelErrors++ < LOGGED_ERRORS ? Level.INFO : Level.DEBUG)
+                    .log("Channel {} of {} is closed: {}", channel, this, why.text());
             failed.fail(why, method);
         }
     }
@@ -303,6 +419,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 && frame instanceof Frame.OfMethod called
                 && called.method() instanceof ClientMethod.ChannelOpen
                 && frame.channel() <= handshake.channels()) {
+            quotas.checkSession();
+            quotas.changeSessions(1);
             channels.put(frame.channel(), new ClientChannel(this, frame.channel()));
             send(frame.channel(), ServerMethod.channelOpenOk());
         } else if (frame instanceof Frame.OfMethod called && called.method() instanceof ClientMethod.ChannelCloseOk) {
@@ -313,6 +431,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void receiveOnConnection(Frame frame) {
+        if (frame instanceof Frame.OfHeartbeat) {
+            return;
+        }
         if (!(frame instanceof Frame.OfMethod called)) {
             throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "channel 0 has no contents");
         }
@@ -328,7 +449,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         } else {
             ServerMethod reply = handshake.accept(called.method(), this::enter);
             if (reply == null) {
-                decoder.limit(handshake.frame());
+                inbox.limit(handshake.frame());
                 keepAlive.start(handshake.heartbeat());
             } else {
                 send(0, reply);
@@ -415,13 +536,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     // ---- sending
 
     void send(int channel, ServerMethod method) {
-        ByteBuf out = socket.alloc().buffer();
-        FrameWriter.method(out, channel, method);
-        var unused = socket.writeAndFlush(out);
-    }
-
-    private void end(ByteBuf last) {
-        var unused = socket.writeAndFlush(last).addListener(ChannelFutureListener.CLOSE);
+        outbox.reply(FrameWriter.method(channel, method), null);
     }
 
     /** Closes the connection with a reply. */
@@ -460,8 +575,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
         var unused = socket.close();
     }
 
+    /** Closes the socket at once, without sending what waits for it. Any thread. */
+    void evict(String why) {
+        LOG.warn("{} is disconnected: {}", this, why);
+        ChannelHandlerContext first = socket.pipeline().firstContext(); // bypasses TLS, which would wait for the client
+        var unused = first == null ? socket.close() : first.close();
+    }
+
     void forget(int channel) {
-        channels.remove(channel);
+        if (channels.remove(channel) != null) {
+            quotas.changeSessions(-1);
+        }
     }
 
     // ---- end
@@ -469,12 +593,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelInactive(ChannelHandlerContext any) {
         isClosing = true;
-        waiting.clear();
+        inbox.discard();
         keepAlive.close();
         if (loginWatch != null) {
             loginWatch.cancel(false);
         }
         endChannels();
+        List.copyOf(channels.keySet()).forEach(this::forget);
+        outbox.flush();
+        if (windows != null) {
+            windows.all().close();
+        }
         var unused = services.queues().ended(id);
     }
 

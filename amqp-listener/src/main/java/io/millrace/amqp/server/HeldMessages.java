@@ -9,6 +9,7 @@ import io.millrace.amqp.state.UnackedTags;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ReplyCode;
+import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages that a client has on a channel, until it acks them or gives them back. */
 final class HeldMessages {
+    private final EventLoop loop;
+    private final Quotas.Shares quotas;
     private final Outstanding outstanding;
     private final LongSupplier nanos;
     private final Consumer<Subscription> onRoom;
@@ -49,11 +52,15 @@ final class HeldMessages {
     /** What the client has settled since its last commit; null: the channel has no transactions. */
     private @Nullable List<Uncommitted> uncommitted;
 
+    private boolean isFlushPlanned;
+
     /** @param how settles the messages at the commit */
     private record Uncommitted(Map<Long, Held> messages, Consumer<List<Held>> how) {}
 
     /** @param onRoom called when a consumer with a prefetch may have room for messages */
     HeldMessages(Connection connection, Outstanding outstanding, Consumer<Subscription> onRoom) {
+        this.loop = connection.loop();
+        this.quotas = connection.quotas();
         this.outstanding = outstanding;
         this.nanos = connection.services().nanos();
         this.onRoom = onRoom;
@@ -62,6 +69,7 @@ final class HeldMessages {
 
     void begin(Subscription subscription) {
         subscriptions.put(subscription.worker(), subscription);
+        quotas.changeSessions(1);
         leases.add(subscription);
     }
 
@@ -76,19 +84,26 @@ final class HeldMessages {
         return unacked.add(message);
     }
 
-    /** Settles messages that the client does not ack, after their write has ended. */
-    void written(Subscription subscription, List<Held> messages, boolean isWritten) {
-        messages.forEach(unwritten::remove);
-        subscription.write(-messages.size());
+    /** Settles a message that the client does not ack, after its write has ended. */
+    void written(Subscription subscription, Held message, boolean isWritten) {
+        unwritten.remove(message);
+        subscription.write(-1);
         if (isWritten) {
-            ack(messages);
+            ack(List.of(message));
         } else {
-            release(messages);
+            release(List.of(message));
         }
         if (subscription.isFinished()) {
             finished.add(subscription);
         }
-        flush();
+        if (!isFlushPlanned) {
+            isFlushPlanned = true;
+            loop.execute(
+                    () -> { // with the other messages of the same write
+                        isFlushPlanned = false;
+                        flush();
+                    });
+        }
     }
 
     void ack(ClientMethod.Ack method) {
@@ -209,7 +224,7 @@ final class HeldMessages {
 
     /** Returns messages to the queue, with those that wait here: what is returned is the next to go. */
     void giveBack(Subscription subscription, ReadAhead<Arrived> ahead, List<Held> messages) {
-        List<Held> unsent = ahead.takeAll().stream().map(Arrived::held).toList();
+        List<Held> unsent = Arrived.unsent(ahead.takeAll());
         outstanding.add(messages.size() + unsent.size());
         subscription.worker().giveBack(messages, unsent, count -> {
             ahead.returned(count);
@@ -324,6 +339,7 @@ final class HeldMessages {
 
     private void leave(Subscription subscription) {
         if (subscriptions.remove(subscription.worker()) != null) {
+            quotas.changeSessions(-1);
             leases.remove(subscription);
             subscription.worker().leave();
         }

@@ -2,8 +2,6 @@ package io.millrace.amqp.server;
 
 import io.millrace.amqp.state.Heartbeat;
 import io.millrace.amqp.wire.FrameWriter;
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,11 +63,8 @@ final class KeepAlive {
     }
 
     private void beat() {
-        Channel socket = connection.socket();
-        if (socket.isWritable()) {
-            ByteBuf out = socket.alloc().buffer(8);
-            FrameWriter.heartbeat(out);
-            var unused = socket.writeAndFlush(out);
+        if (connection.socket().isWritable()) {
+            connection.outbox().reply(FrameWriter.heartbeat(), null);
         }
         if (!connection.isReading()) {
             received();

@@ -16,67 +16,94 @@ import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.Properties;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
 import io.millrace.error.Fault;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that a client publishes on a channel. The path of a message avoids capturing lambdas: without the
- * optimising compiler, each one is allocated by a native call.
+ * The messages that a client publishes on a channel. An incomplete message is charged to the connection's {@link Inbox}.
+ * A complete one is routed, and moves to the heap when it has memory for all its queues. The path of a message avoids
+ * capturing lambdas: without the optimising compiler, each one is allocated by a native call.
  */
 final class Publishes {
+    /** The id of basic.publish, for replies that come after the method. */
+    private static final int PUBLISH = 60 << 16 | 40;
+
+    /** An estimate of the objects of a message. */
+    private static final int MESSAGE_BYTES = 768;
+
+    /** An estimate of the further objects for each queue. */
+    private static final int QUEUE_BYTES = 512;
+
+    /** How long a large message waits for the memory to be returned. Meanwhile it delays other large uploads. */
+    private static final int RETURN_WAIT_SECONDS = 3;
+
     private final Connection connection;
     private final Services services;
+    private final Inbox inbox;
     private final int channel;
     private final Outstanding outstanding;
     private final AmqpExchanges exchanges;
     private final RouteCache routes;
-    private final ContentAssembly assembly = new ContentAssembly();
+    private final ContentAssembly assembly;
     private final Consumer<@Nullable Fault> withoutConfirm = this::storedWithoutConfirm;
-    private final Consumer<BodyMemory.Claim> onClaim = this::claimed;
-    private BodyMemory.@Nullable Claim claim;
     private @Nullable ConfirmSender confirms;
 
     /** The messages that wait for a commit; null: the channel has no transactions. */
     private @Nullable List<Routed> uncommitted;
 
-    /** The number of messages that wait for memory, or to be stored. */
-    private int waiting;
+    /** Not null while the complete message waits for memory, and the connection with it. */
+    private @Nullable Grant awaited;
 
-    private boolean isEnded;
+    /** The number of messages that wait to be stored. */
+    private int inFlight;
 
     Publishes(Connection connection, int channel, Outstanding outstanding) {
         this.connection = connection;
         this.services = connection.services();
+        this.inbox = connection.inbox();
         this.channel = channel;
         this.outstanding = outstanding;
         this.exchanges = connection.exchanges();
         this.routes = new RouteCache(exchanges);
+        this.assembly = new ContentAssembly(connection.socket().alloc());
     }
 
-    /** A message, and the queues that it goes to. */
-    private record Routed(
-            ContentAssembly.Content content, Properties read, List<AmqpQueue> queues, BodyMemory.Claim held) {
-        /** An estimate of the objects of a message. */
-        private static final int MESSAGE_BYTES = 768;
+    /**
+     * Where a message goes.
+     *
+     * @param properties as consumers get them
+     * @param bytes the memory that the message takes
+     */
+    private record Route(Publish method, byte[] properties, Properties read, List<AmqpQueue> queues, long bytes) {
+        boolean isReturned() {
+            return queues.isEmpty() && method.mandatory();
+        }
 
-        /** An estimate of the further objects for each queue. */
-        private static final int QUEUE_BYTES = 256;
-
-        /** Returns the memory that the message takes. Its properties are there as bytes, and parsed. */
-        long bytes() {
-            return content.body().length
-                    + 4L * content.properties().length
-                    + MESSAGE_BYTES
-                    + (long) QUEUE_BYTES * queues.size();
+        /** Returns the lane of the message's memory; null: it is dropped at once, or is a small reply. */
+        @Nullable
+        Lane lane() {
+            if (!queues.isEmpty()) {
+                return Lane.APPEND;
+            }
+            return method.mandatory() && bytes > Admission.SMALL_BYTES ? Lane.SOCKET : null;
         }
     }
+
+    /** @param grant null: the message needs none, or belongs to a transaction */
+    private record Routed(
+            Route route, byte[] body, @Nullable Grant grant) {}
 
     void select() {
         if (uncommitted != null) {
@@ -101,7 +128,7 @@ final class Publishes {
     }
 
     boolean hasWaitingMessages() {
-        return waiting > 0;
+        return inFlight > 0 || assembly.isBegun();
     }
 
     boolean isArriving() {
@@ -118,174 +145,48 @@ final class Publishes {
 
     void header(Frame.OfHeader header) {
         assembly.header(header.bodySize(), header.properties(), services.maxBodyBytes());
-        connection.memory().check(header.bodySize());
+        inbox.expect(assembly.expectedBytes());
+        inbox.arrived(assembly.arrivedBytes());
+        inbox.checkInterleaved();
         connection.holdWhileBlocked();
-        connection.hold();
-        waiting++;
-        connection.memory().claim(header.bodySize(), onClaim);
+        publishIfComplete();
     }
 
-    private void claimed(BodyMemory.Claim memory) {
-        waiting--;
-        if (isEnded) {
-            memory.close();
-        } else {
-            claim = memory;
-            poll();
-        }
-        connection.release();
+    void body(ByteBuf part) {
+        inbox.arrived(assembly.body(part));
+        publishIfComplete();
     }
 
-    void body(byte[] bytes) {
-        assembly.body(bytes);
-        poll();
-    }
-
-    private void poll() {
-        ContentAssembly.Content content = assembly.poll();
-        BodyMemory.Claim held = claim;
-        if (content != null && held != null) {
-            claim = null;
-            held.arrived();
+    private void publishIfComplete() {
+        if (assembly.isComplete()) {
             try {
-                publish(content, held);
+                publish(route());
             } catch (AmqpException e) {
                 connection.failed(channel, PUBLISH, e);
             }
         }
     }
 
-    /** The id of basic.publish, for replies that come after the method. */
-    private static final int PUBLISH = 60 << 16 | 40;
-
-    private void publish(ContentAssembly.Content content, BodyMemory.Claim held) {
-        Publish method = content.method();
-        Properties read;
-        List<String> keys;
-        try {
-            read = properties(content);
-            keys = RoutingKeys.of(method.routingKey(), read.headers());
-            if (method.exchange().isEmpty() && connection.caller().access() != null) {
-                Rights.check(connection.caller(), Rights.ofRoutes(keys));
-            }
-        } catch (AmqpException e) {
-            held.close();
-            throw e;
+    /** Checks and routes the complete message. Its parsed headers do not outlive this call. */
+    private Route route() {
+        Publish method = assembly.method();
+        byte[] properties = assembly.properties();
+        Properties read = check(Properties.readPublished(properties));
+        List<String> keys = RoutingKeys.of(method.routingKey(), read.headers());
+        if (method.exchange().isEmpty() && connection.caller().access() != null) {
+            Rights.check(connection.caller(), Rights.ofRoutes(keys));
         }
         List<AmqpQueue> queues = routes.route(method.exchange(), new RoutedMessage(keys, read.headers()));
-        Routed message = new Routed(content, read, queues, held);
-        held.settle(message.bytes());
-        List<Routed> transaction = uncommitted;
-        if (transaction != null) {
-            add(transaction, message);
-            return;
+        // Each queue has its own copy of exchange and routing key.
+        int names = method.exchange().length() + method.routingKey().length();
+        long bytes = assembly.expectedBytes() + MESSAGE_BYTES + (long) (QUEUE_BYTES + names) * queues.size();
+        if (!queues.isEmpty() && read.headers().containsKey(RoutingKeys.BCC)) { // consumers do not learn of these keys
+            properties = Properties.edited(properties, Map.of(), Set.of(RoutingKeys.BCC), true);
         }
-        send(message, confirms == null ? withoutConfirm : confirms.next());
+        return new Route(method, properties, read.withoutHeaders(), queues, bytes);
     }
 
-    private void add(List<Routed> transaction, Routed message) {
-        try {
-            services.uncommitted().add(message.bytes());
-        } catch (AmqpException e) {
-            message.held().close();
-            throw e;
-        }
-        transaction.add(message);
-    }
-
-    /**
-     * Passes a message to its queues, or returns it to the client.
-     *
-     * @param stored called with the fault; null: all queues have the message, or there are none
-     */
-    private void send(Routed message, Consumer<@Nullable Fault> stored) {
-        ContentAssembly.Content content = message.content();
-        if (message.queues().isEmpty()) {
-            message.held().close();
-            if (content.method().mandatory()) {
-                returned(content);
-            }
-            stored.accept(null);
-            return;
-        }
-        outstanding.add(1);
-        waiting++;
-        connection.holdWhileBlocked();
-        Publish method = content.method();
-        services.publisher()
-                .publish(
-                        message.queues(),
-                        new Message(
-                                method.exchange(),
-                                method.routingKey(),
-                                stored(content, message.read()),
-                                content.body()),
-                        message.read(),
-                        new InFlight(message.held(), stored));
-    }
-
-    /** A message whose queues have not answered yet. Their answer arrives on any thread. */
-    private final class InFlight implements Consumer<@Nullable Fault>, Runnable {
-        private final BodyMemory.Claim held;
-        private final Consumer<@Nullable Fault> stored;
-        private @Nullable Fault fault;
-
-        InFlight(BodyMemory.Claim held, Consumer<@Nullable Fault> stored) {
-            this.held = held;
-            this.stored = stored;
-        }
-
-        @Override
-        public void accept(@Nullable Fault answer) {
-            fault = answer;
-            connection.loop().execute(this);
-        }
-
-        @Override
-        public void run() {
-            waiting--;
-            held.close();
-            stored.accept(fault);
-            outstanding.done(1);
-        }
-    }
-
-    /** Sends the messages of the transaction. The future fails if one of them was not stored. */
-    CompletableFuture<Void> commit() {
-        List<CompletableFuture<?>> all = new ArrayList<>();
-        for (Routed message : takeUncommitted()) {
-            CompletableFuture<Void> one = new CompletableFuture<>();
-            all.add(one);
-            send(message, fault -> {
-                if (fault == null) {
-                    one.complete(null);
-                } else {
-                    one.completeExceptionally(
-                            new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"));
-                }
-            });
-        }
-        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
-    }
-
-    /** Drops the messages of the transaction. */
-    void rollback() {
-        takeUncommitted().forEach(message -> message.held().close());
-    }
-
-    private List<Routed> takeUncommitted() {
-        List<Routed> transaction = uncommitted;
-        if (transaction == null) {
-            return List.of();
-        }
-        List<Routed> all = List.copyOf(transaction);
-        transaction.clear();
-        all.forEach(message -> services.uncommitted().remove(message.bytes()));
-        return all;
-    }
-
-    private Properties properties(ContentAssembly.Content content) {
-        Properties read = Properties.readPublished(content.properties());
+    private Properties check(Properties read) {
         String expiration = read.expiration();
         if (expiration != null && !expiration.matches("[0-9]{1,18}")) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid expiration '" + expiration + "'");
@@ -299,26 +200,200 @@ final class Publishes {
         return read;
     }
 
-    /** Returns the properties that consumers get. They do not learn of the hidden routing keys. */
-    private static byte[] stored(ContentAssembly.Content content, Properties read) {
-        return read.headers().containsKey(RoutingKeys.BCC)
-                ? Properties.edited(content.properties(), Map.of(), Set.of(RoutingKeys.BCC), true)
-                : content.properties();
+    private void publish(Route route) {
+        List<Routed> transaction = uncommitted;
+        if (transaction != null) {
+            if (!connection.quotas().transactions().tryAdd(route.bytes())) {
+                throw new AmqpException(
+                        ReplyCode.PRECONDITION_FAILED,
+                        "the messages of all open transactions exceed a quarter of limits.bytes-in-flight; commit more often");
+            }
+            transaction.add(take(route, null));
+            return;
+        }
+        Lane lane = route.lane();
+        Grant grant = lane == null ? null : services.admission().tryAdmit(connection.caller(), lane, route.bytes());
+        if (lane == null || grant != null) {
+            send(take(route, grant));
+        } else {
+            awaitMemory(lane, route.bytes());
+        }
     }
 
-    private void returned(ContentAssembly.Content content) {
-        ByteBuf out = connection.socket().alloc().buffer();
-        FrameWriter.content(
-                out,
+    private void awaitMemory(Lane lane, long bytes) {
+        EventLoop loop = connection.loop();
+        connection.hold();
+        Grant wanted = services.admission()
+                .admit(
+                        connection.caller(),
+                        lane,
+                        bytes,
+                        Runnable::run,
+                        grant -> loop.execute(() -> granted(lane, grant)));
+        awaited = wanted;
+        if (lane == Lane.SOCKET) {
+            var unused = loop.schedule(() -> refuseReturn(wanted), RETURN_WAIT_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+
+    /** Routes the message again, since a waiting connection must not hold a list of thousands of queues. */
+    private void granted(Lane lane, Grant grant) {
+        if (awaited != grant) {
+            return; // the channel has ended, and has closed the grant
+        }
+        awaited = null;
+        try {
+            Route route = route();
+            if (route.lane() == lane) {
+                grant.settle(route.bytes());
+                send(take(route, grant));
+            } else {
+                grant.close();
+                publish(route);
+            }
+        } catch (AmqpException e) {
+            grant.close();
+            connection.failed(channel, PUBLISH, e);
+        }
+        connection.release();
+    }
+
+    private void refuseReturn(Grant wanted) {
+        if (awaited == wanted) {
+            connection.failed(
+                    channel,
+                    PUBLISH,
+                    new AmqpException(
+                            ReplyCode.PRECONDITION_FAILED,
+                            "a mandatory message has no route, and the broker has no memory to return it now"));
+        }
+    }
+
+    /** Moves the complete message to the heap. */
+    private Routed take(Route route, @Nullable Grant grant) {
+        byte[] body = route.queues().isEmpty() && !route.isReturned() ? new byte[0] : assembly.takeBody();
+        drop();
+        return new Routed(route, body, grant);
+    }
+
+    private void drop() {
+        inbox.release(assembly.expectedBytes(), assembly.arrivedBytes());
+        assembly.drop();
+    }
+
+    private void send(Routed message) {
+        send(message, confirms == null ? withoutConfirm : confirms.next());
+    }
+
+    /**
+     * Passes a message to its queues, or returns it to the client.
+     *
+     * @param stored called with the fault; null: all queues have the message, or there are none
+     */
+    private void send(Routed message, Consumer<@Nullable Fault> stored) {
+        Route route = message.route();
+        if (route.queues().isEmpty()) {
+            if (route.isReturned()) {
+                returned(message);
+            }
+            stored.accept(null);
+            return;
+        }
+        outstanding.add(1);
+        inFlight++;
+        connection.tellIfBlocked();
+        services.publisher()
+                .publish(
+                        route.queues(),
+                        new Message(
+                                route.method().exchange(),
+                                route.method().routingKey(),
+                                route.properties(),
+                                message.body()),
+                        route.read(),
+                        new InFlight(message.grant(), stored));
+    }
+
+    /** A message whose queues have not answered yet. Their answer arrives on any thread. */
+    private final class InFlight implements Consumer<@Nullable Fault>, Runnable {
+        private final @Nullable Grant grant;
+        private final Consumer<@Nullable Fault> stored;
+        private @Nullable Fault fault;
+
+        InFlight(@Nullable Grant grant, Consumer<@Nullable Fault> stored) {
+            this.grant = grant;
+            this.stored = stored;
+        }
+
+        @Override
+        public void accept(@Nullable Fault answer) {
+            fault = answer;
+            connection.loop().execute(this);
+        }
+
+        @Override
+        public void run() {
+            inFlight--;
+            if (grant != null) {
+                grant.close();
+            }
+            stored.accept(fault);
+            outstanding.done(1);
+        }
+    }
+
+    /** Sends the messages of the transaction. The future fails if one of them was not stored. */
+    CompletableFuture<Void> commit() {
+        List<CompletableFuture<?>> all = new ArrayList<>();
+        for (Routed message : takeUncommitted()) {
+            CompletableFuture<Void> one = new CompletableFuture<>();
+            all.add(one);
+            long bytes = message.route().bytes();
+            send(message, fault -> {
+                connection.quotas().transactions().change(-bytes);
+                if (fault == null) {
+                    one.complete(null);
+                } else {
+                    one.completeExceptionally(
+                            new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"));
+                }
+            });
+        }
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
+    }
+
+    /** Drops the messages of the transaction. */
+    void rollback() {
+        takeUncommitted()
+                .forEach(message -> connection
+                        .quotas()
+                        .transactions()
+                        .change(-message.route().bytes()));
+    }
+
+    private List<Routed> takeUncommitted() {
+        List<Routed> transaction = uncommitted;
+        if (transaction == null) {
+            return List.of();
+        }
+        List<Routed> all = List.copyOf(transaction);
+        transaction.clear();
+        return all;
+    }
+
+    private void returned(Routed message) {
+        Publish method = message.route().method();
+        FrameWriter frames = FrameWriter.content(
                 channel,
-                ServerMethod.returned(
-                        ReplyCode.NO_ROUTE,
-                        content.method().exchange(),
-                        content.method().routingKey()),
-                content.properties(),
-                content.body(),
+                ServerMethod.returned(ReplyCode.NO_ROUTE, method.exchange(), method.routingKey()),
+                message.route().properties(),
+                message.body(),
                 connection.handshake().frame());
-        var unused = connection.socket().write(out);
+        Grant grant = message.grant();
+        if (grant != null) {
+            grant.awaitClient(connection::evict);
+        }
+        connection.outbox().reply(frames, grant == null ? null : isWritten -> grant.close());
     }
 
     private void storedWithoutConfirm(@Nullable Fault fault) {
@@ -331,16 +406,15 @@ final class Publishes {
     }
 
     void end() {
-        isEnded = true;
         if (confirms != null) {
             confirms.end();
         }
         rollback();
-        assembly.drop();
-        BodyMemory.Claim held = claim;
-        if (held != null) {
-            claim = null;
-            held.close();
+        drop();
+        if (awaited != null) {
+            awaited.close();
+            awaited = null;
+            connection.loop().execute(connection::release);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.millrace.amqp.server;
 import io.millrace.amqp.core.AmqpQueues;
 import io.millrace.amqp.core.ExchangesByVhost;
 import io.millrace.amqp.core.Publisher;
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.tls.BrokerTls;
@@ -21,8 +21,7 @@ public record Services(
         AmqpQueues queues,
         ExchangesByVhost exchanges,
         Publisher publisher,
-        MemoryBudget budget,
-        UncommittedBytes uncommitted,
+        Admission admission,
         BrokerTls tls,
         ClientLogins logins,
         NamespaceAdmin namespaces,

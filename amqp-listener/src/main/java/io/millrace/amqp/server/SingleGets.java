@@ -1,17 +1,21 @@
 package io.millrace.amqp.server;
 
 import io.millrace.amqp.core.AmqpQueue;
+import io.millrace.amqp.core.AmqpQueues;
 import io.millrace.amqp.core.Held;
 import io.millrace.amqp.core.Message;
 import io.millrace.amqp.core.QueueWorker;
 import io.millrace.amqp.core.QueueWorker.Arrived;
 import io.millrace.amqp.core.Replies;
 import io.millrace.amqp.state.Outstanding;
+import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.FrameWriter;
+import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
+import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.QueueReason;
-import io.netty.buffer.ByteBuf;
+import io.millrace.broker.queue.worker.Reservation;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +38,7 @@ final class SingleGets implements QueueWorker.Client {
     private final int channel;
     private final Outstanding outstanding;
     private final HeldMessages messages;
+    private final DeliveryWindow window;
     private final Map<String, Subscription> readers = new HashMap<>();
 
     /** When each queue was last reported as empty. */
@@ -43,6 +48,7 @@ final class SingleGets implements QueueWorker.Client {
     private final Set<String> polled = new HashSet<>();
 
     private @Nullable Current current;
+    private boolean isEnded;
 
     /** The get that waits for its reply. */
     private static final class Current {
@@ -64,13 +70,33 @@ final class SingleGets implements QueueWorker.Client {
         this.channel = channel;
         this.outstanding = outstanding;
         this.messages = messages;
+        this.window = connection.windows().all(); // never paused: the client's acks are not read during a get
+    }
+
+    @Override
+    public DeliveryWindow window() {
+        return window;
     }
 
     void get(ClientMethod.Get get, int method, String name) {
+        if (isEnded) {
+            return; // the connection has closed while the get waited for earlier settlements
+        }
         AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(name), connection.id());
+        if (!get.noAck() && !connection.quotas().unacked().hasRoom()) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "the broker has no memory for more unacked messages of this connection; ack some first");
+        }
         Subscription reader = readers.computeIfAbsent(name, any -> {
+            connection.quotas().checkSession();
             Subscription begun = new Subscription(
-                    "", connection.services().queues().read(queue, connection.loop(), this), true, 0, 0);
+                    "",
+                    connection.services().queues().read(queue, connection.loop(), this),
+                    true,
+                    0,
+                    0,
+                    connection.quotas().unacked());
             messages.begin(begun);
             return begun;
         });
@@ -139,9 +165,8 @@ final class SingleGets implements QueueWorker.Client {
     @Override
     public void delivered(QueueWorker worker, List<Arrived> arrived) {
         Current wanted = current;
-        List<Held> held = arrived.stream().map(Arrived::held).toList();
         if (wanted == null || wanted.reader.worker() != worker) {
-            messages.release(held);
+            messages.release(Arrived.unsent(arrived));
             return;
         }
         current = null;
@@ -151,25 +176,35 @@ final class SingleGets implements QueueWorker.Client {
                 channel,
                 wanted.method,
                 worker.queue().name(),
-                connection.services().queues().figures(worker.queue().qualifiedName(), connection.id()),
-                figures -> send(wanted, one, figures.messages()));
+                connection
+                        .services()
+                        .queues()
+                        .figures(worker.queue().qualifiedName(), connection.id())
+                        .thenApply(AmqpQueues.Figures::messages)
+                        .exceptionally(failure -> 0L), // the count is a hint, and the message is leased already
+                left -> send(wanted, one, left));
         connection.release();
     }
 
     private void send(Current wanted, Arrived one, long left) {
-        long tag = messages.add(wanted.reader, one.held(), wanted.isAcked);
+        if (isEnded) {
+            messages.release(Arrived.unsent(List.of(one)));
+            return;
+        }
+        Held held = one.held();
+        Reservation memory = one.memory();
+        long tag = messages.add(wanted.reader, held, wanted.isAcked);
         Message message = one.message();
-        ByteBuf out = connection.socket().alloc().buffer();
-        FrameWriter.content(
-                out,
+        FrameWriter frames = FrameWriter.content(
                 channel,
                 ServerMethod.getOk(tag, one.isRedelivered(), message.exchange(), message.routingKey(), left),
                 message.properties(),
                 message.body(),
                 connection.handshake().frame());
-        var unused = connection.socket().writeAndFlush(out).addListener(written -> {
+        connection.outbox().deliver(frames, isWritten -> {
+            memory.close();
             if (!wanted.isAcked) {
-                messages.written(wanted.reader, List.of(one.held()), written.isSuccess());
+                messages.written(wanted.reader, held, isWritten);
             }
         });
     }
@@ -215,6 +250,7 @@ final class SingleGets implements QueueWorker.Client {
     }
 
     void end() {
+        isEnded = true;
         current = null;
     }
 }

@@ -2,6 +2,7 @@ package io.millrace.amqp.server;
 
 import io.millrace.amqp.core.QueueWorker;
 import io.millrace.amqp.core.QueueWorker.Arrived;
+import io.millrace.amqp.state.Quota;
 import io.millrace.amqp.state.ReadAhead;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,7 @@ final class Subscription {
     private final QueueWorker worker;
     private final boolean isAcked;
     private final int ackWindow;
+    private final Quota.Share unacked;
     private @Nullable ReadAhead<Arrived> ahead;
     private int held;
     private int unwritten;
@@ -33,12 +35,14 @@ final class Subscription {
      * @param isAcked whether the client acks its messages
      * @param prefetch the number of messages that the client takes without an ack; 0: unlimited
      * @param ackWindow see {@link ReadAhead}
+     * @param unacked is charged with the messages that the client has to settle
      */
-    Subscription(String tag, QueueWorker worker, boolean isAcked, int prefetch, int ackWindow) {
+    Subscription(String tag, QueueWorker worker, boolean isAcked, int prefetch, int ackWindow, Quota.Share unacked) {
         this.tag = tag;
         this.worker = worker;
         this.isAcked = isAcked;
         this.ackWindow = ackWindow;
+        this.unacked = unacked;
         this.ahead = isAcked && prefetch > 0 ? new ReadAhead<>(prefetch, ackWindow, 0) : null;
     }
 
@@ -97,6 +101,7 @@ final class Subscription {
     /** Changes the number of messages that the client has to settle. */
     void hold(int more) {
         held += more;
+        unacked.change((long) more * Quotas.UNACKED_BYTES);
     }
 
     /** Changes the number of messages without acks that wait for room in the socket. */
@@ -106,7 +111,7 @@ final class Subscription {
 
     /** Notes that the client has no messages to settle any more. */
     void holdNone() {
-        held = 0;
+        hold(-held);
     }
 
     /** Whether no message is with the client, or in its socket. */

@@ -12,7 +12,8 @@ import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
-import io.netty.buffer.ByteBuf;
+import io.millrace.broker.queue.worker.DeliveryWindow;
+import io.millrace.broker.queue.worker.Reservation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,13 +32,11 @@ final class Subscriptions implements QueueWorker.Client {
     private static final String STREAM_OFFSET = "x-stream-offset";
     private static final String DIRECT_REPLY_TO = "amq.rabbitmq.reply-to";
 
-    /** An estimate of the size of a delivery without its properties and body. */
-    private static final int FRAMING_BYTES = 192;
-
     private final Connection connection;
     private final int channel;
     private final Outstanding outstanding;
     private final HeldMessages messages;
+    private final DeliveryWindow window;
     private final Map<String, Subscription> byTag = new HashMap<>();
     private final Map<QueueWorker, Subscription> byWorker = new HashMap<>();
 
@@ -52,7 +51,6 @@ final class Subscriptions implements QueueWorker.Client {
     /** The number of messages that all consumers of the channel take without an ack; 0: unlimited. */
     private int common;
 
-    private boolean isFlushPlanned;
     private boolean isEnded;
 
     Subscriptions(Connection connection, int channel, Outstanding outstanding) {
@@ -60,6 +58,12 @@ final class Subscriptions implements QueueWorker.Client {
         this.channel = channel;
         this.outstanding = outstanding;
         this.messages = new HeldMessages(connection, outstanding, this::room);
+        this.window = connection.windows().consumers();
+    }
+
+    @Override
+    public DeliveryWindow window() {
+        return window;
     }
 
     /** Returns the messages that the client has. */
@@ -126,9 +130,16 @@ final class Subscriptions implements QueueWorker.Client {
             throw new AmqpException(ReplyCode.RESOURCE_ERROR, "a channel has at most " + MOST_CONSUMERS + " consumers");
         }
         checkSupported(queueName, method.arguments());
+        connection.quotas().checkSession();
         AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(queueName), connection.id());
         QueueWorker worker = connection.services().queues().join(queue, method.exclusive(), connection.loop(), this);
-        Subscription subscription = new Subscription(tag, worker, !method.noAck(), prefetch, ackWindow());
+        Subscription subscription = new Subscription(
+                tag,
+                worker,
+                !method.noAck(),
+                prefetch,
+                ackWindow(),
+                connection.quotas().unacked());
         if (common > 0) {
             subscription.count();
         }
@@ -249,7 +260,7 @@ final class Subscriptions implements QueueWorker.Client {
     public void delivered(QueueWorker worker, List<Arrived> arrived) {
         Subscription subscription = byWorker.get(worker);
         if (subscription == null || isEnded) {
-            messages.release(arrived.stream().map(Arrived::held).toList());
+            messages.release(Arrived.unsent(arrived));
             return;
         }
         ReadAhead<Arrived> ahead = subscription.ahead();
@@ -313,55 +324,42 @@ final class Subscriptions implements QueueWorker.Client {
     }
 
     private void send(Subscription subscription, List<Arrived> some) {
-        int bytes = 0;
         for (Arrived one : some) {
-            bytes += FRAMING_BYTES
-                    + one.message().properties().length
-                    + one.message().body().length;
+            long tag = messages.add(subscription, one.held(), subscription.isAcked());
+            Message message = one.message();
+            FrameWriter frames = FrameWriter.content(
+                    channel,
+                    ServerMethod.deliver(
+                            subscription.tag(), tag, one.isRedelivered(), message.exchange(), message.routingKey()),
+                    message.properties(),
+                    message.body(),
+                    connection.handshake().frame());
+            connection.outbox().deliver(frames, new Sent(subscription, one.held(), one.memory()));
         }
-        ByteBuf out = connection.socket().alloc().buffer(bytes);
-        List<Held> held = new ArrayList<>(some.size());
-        for (Arrived one : some) {
-            write(out, subscription, one);
-            held.add(one.held());
-        }
-        var unused =
-                connection.socket().write(out).addListener(written -> written(subscription, held, written.isSuccess()));
-        if (!isFlushPlanned) {
-            isFlushPlanned = true;
-            connection
-                    .loop()
-                    .execute(
-                            () -> { // with what else can be sent now
-                                isFlushPlanned = false;
-                                connection.socket().flush();
-                            });
-        }
+        connection.checkUnacked();
     }
 
-    private void write(ByteBuf out, Subscription subscription, Arrived one) {
-        long tag = messages.add(subscription, one.held(), subscription.isAcked());
-        Message message = one.message();
-        FrameWriter.content(
-                out,
-                channel,
-                ServerMethod.deliver(
-                        subscription.tag(), tag, one.isRedelivered(), message.exchange(), message.routingKey()),
-                message.properties(),
-                message.body(),
-                connection.handshake().frame());
-    }
+    /** A delivery that waits for the socket. */
+    private final class Sent implements Outbox.Listener {
+        private final Subscription subscription;
+        private final Held held;
+        private final Reservation memory;
 
-    private void written(Subscription subscription, List<Held> held, boolean isWritten) {
-        if (!subscription.isAcked()) {
-            messages.written(subscription, held, isWritten);
+        Sent(Subscription subscription, Held held, Reservation memory) {
+            this.subscription = subscription;
+            this.held = held;
+            this.memory = memory;
         }
-        if (!isEnded && !cancelled.contains(subscription) && !subscription.isOver()) {
-            long bytes = 0;
-            for (Held one : held) {
-                bytes += one.bytes();
+
+        @Override
+        public void done(boolean isWritten) {
+            memory.close();
+            if (!subscription.isAcked()) {
+                messages.written(subscription, held, isWritten);
             }
-            subscription.written(held.size(), bytes);
+            if (!isEnded && !cancelled.contains(subscription) && !subscription.isOver()) {
+                subscription.written(1, held.bytes());
+            }
         }
     }
 

@@ -3,23 +3,29 @@ package io.millrace.amqp.state;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod.Publish;
 import io.millrace.amqp.wire.ReplyCode;
-import java.util.ArrayList;
-import java.util.List;
+import io.millrace.broker.net.PartialRequest;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The message that arrives on a channel: its method, its header, and the parts of its body. Memory is allocated for
- * received bytes only, whatever size the header claims.
+ * received bytes only, whatever size the header claims. The body stays outside the heap until it is taken.
  */
 public final class ContentAssembly {
-    private @Nullable Publish method;
-    private byte @Nullable [] properties;
-    private long bodySize;
-    private long received;
-    private final List<byte[]> parts = new ArrayList<>();
+    private static final byte[] NONE = {};
 
-    /** A complete message. */
-    public record Content(Publish method, byte[] properties, byte[] body) {}
+    private final ByteBufAllocator allocator;
+    private @Nullable Publish method;
+    private byte[] properties = NONE;
+
+    /** Null before the header. */
+    private @Nullable PartialRequest body;
+
+    public ContentAssembly(ByteBufAllocator allocator) {
+        this.allocator = allocator;
+    }
 
     /** Whether a message has begun: no other method may follow before its last body frame. */
     public boolean isBegun() {
@@ -36,7 +42,7 @@ public final class ContentAssembly {
      * @param maxBytes the maximum size of a body
      */
     public void header(long size, byte[] propertyBytes, int maxBytes) {
-        if (method == null || properties != null) {
+        if (method == null || body != null) {
             throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a content header follows no publish");
         }
         if (size < 0 || size > maxBytes) {
@@ -45,49 +51,54 @@ public final class ContentAssembly {
                     ReplyCode.PRECONDITION_FAILED,
                     "message size " + Long.toUnsignedString(size) + " is larger than configured max size " + maxBytes);
         }
-        bodySize = size;
         properties = propertyBytes;
+        body = new PartialRequest(allocator, (int) size);
     }
 
-    public void body(byte[] part) {
-        if (properties == null || received + part.length > bodySize) {
+    /** Takes a part of the body, and returns its size. */
+    public int body(ByteBuf part) {
+        if (body == null || part.readableBytes() > body.length() - body.arrived()) {
             throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a body frame does not belong to a content header");
         }
-        received += part.length;
-        parts.add(part);
+        return body.add(part);
     }
 
-    /** Returns the message once it is complete, and is then ready for the next one; null: it is not complete. */
-    public @Nullable Content poll() {
-        Publish publish = method;
-        byte[] header = properties;
-        if (publish == null || header == null || received < bodySize) {
-            return null;
-        }
-        Content content = new Content(publish, header, joined());
-        drop();
-        return content;
+    public boolean isComplete() {
+        return body != null && body.isComplete();
     }
 
-    private byte[] joined() {
-        if (parts.size() == 1) {
-            return parts.get(0);
-        }
-        byte[] body = new byte[(int) received];
-        int at = 0;
-        for (byte[] part : parts) {
-            System.arraycopy(part, 0, body, at, part.length);
-            at += part.length;
-        }
-        return body;
+    public Publish method() {
+        return Objects.requireNonNull(method);
     }
 
-    /** Drops what has arrived. */
+    public byte[] properties() {
+        return properties;
+    }
+
+    /** Returns the size of the properties and the whole body; 0 before the header. */
+    public long expectedBytes() {
+        return body == null ? 0 : (long) properties.length + body.length();
+    }
+
+    public long arrivedBytes() {
+        return body == null ? 0 : (long) properties.length + body.arrived();
+    }
+
+    /** Copies the complete body to the heap. Can be called once. */
+    public byte[] takeBody() {
+        PartialRequest complete = Objects.requireNonNull(body);
+        byte[] bytes = new byte[complete.length()];
+        complete.moveTo(bytes, 0);
+        return bytes;
+    }
+
+    /** Drops what has arrived, and is then ready for the next message. */
     public void drop() {
+        if (body != null) {
+            body.close();
+        }
         method = null;
-        properties = null;
-        bodySize = 0;
-        received = 0;
-        parts.clear();
+        properties = NONE;
+        body = null;
     }
 }

@@ -1,5 +1,7 @@
 package io.millrace.amqp.wire;
 
+import io.netty.buffer.ByteBuf;
+
 /** A frame of a client, decoded. */
 public sealed interface Frame {
     /** Channel 0 is the connection itself. */
@@ -16,7 +18,12 @@ public sealed interface Frame {
      */
     record OfHeader(int channel, long bodySize, byte[] properties) implements Frame {}
 
-    record OfBody(int channel, byte[] bytes) implements Frame {}
+    /**
+     * A body frame, or the part of one that has arrived.
+     *
+     * @param bytes a slice of the received buffer, valid until the next frame is read
+     */
+    record OfBody(int channel, ByteBuf bytes) implements Frame {}
 
     record OfHeartbeat(int channel) implements Frame {}
 }

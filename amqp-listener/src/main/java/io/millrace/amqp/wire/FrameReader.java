@@ -20,7 +20,15 @@ public final class FrameReader {
     static final int END = 0xCE;
     static final int BASIC = 60;
 
+    /** A method stays in memory while it runs. The arguments of exchanges and bindings may take half of this size. */
+    private static final int MAX_METHOD_BYTES = 32 << 10;
+
     private int maxFrame;
+
+    /** The bytes that are missing of the current body frame; -1: the next bytes begin a frame. */
+    private int bodyLeft = -1;
+
+    private int bodyChannel;
 
     /** @param maxFrame the maximum size of a frame until {@link #limit} sets the agreed one */
     public FrameReader(int maxFrame) {
@@ -47,11 +55,14 @@ public final class FrameReader {
     }
 
     /**
-     * Reads the next frame; null: it is not complete.
+     * Reads the next frame; null: it is not complete. A body frame is returned in parts, as its bytes arrive.
      *
      * @throws AmqpException if it is damaged or too large: the connection cannot be read further
      */
     public @Nullable Frame next(ByteBuf in) {
+        if (bodyLeft >= 0) {
+            return bodyPart(in);
+        }
         if (in.readableBytes() < PREFIX) {
             return null;
         }
@@ -65,19 +76,54 @@ public final class FrameReader {
                     ReplyCode.FRAME_ERROR,
                     "a frame has " + (size + OVERHEAD) + " bytes; the agreed maximum is " + maxFrame);
         }
+        if (type == BODY) {
+            in.skipBytes(PREFIX);
+            bodyChannel = channel;
+            bodyLeft = (int) size;
+            return bodyPart(in);
+        }
+        if (type == METHOD && size > MAX_METHOD_BYTES) {
+            throw new AmqpException(
+                    ReplyCode.FRAME_ERROR, "a method has " + size + " bytes; the maximum is " + MAX_METHOD_BYTES);
+        }
         if (in.readableBytes() < size + OVERHEAD) {
             return null;
         }
         int end = start + PREFIX + (int) size;
-        if (in.getUnsignedByte(end) != END) {
-            throw new AmqpException(ReplyCode.FRAME_ERROR, "a frame does not end with the octet 206");
-        }
+        checkEnd(in.getUnsignedByte(end));
         // The payload is read in place: a slice would cost as much as an ack's fields.
         int received = in.writerIndex();
         try {
             return frame(type, channel, in.setIndex(start + PREFIX, end));
         } finally {
             in.setIndex(end + 1, received);
+        }
+    }
+
+    /** Returns the size of the frame for which {@link #next} has returned null; 0: unknown, or it is a body frame. */
+    public int incompleteFrameBytes(ByteBuf in) {
+        return bodyLeft >= 0 || in.readableBytes() < PREFIX ? 0 : in.getInt(in.readerIndex() + 3) + OVERHEAD;
+    }
+
+    /** The last byte is held back until the frame's end is checked, so a damaged frame completes no message. */
+    private @Nullable Frame bodyPart(ByteBuf in) {
+        if (in.readableBytes() > bodyLeft) {
+            ByteBuf last = in.readSlice(bodyLeft);
+            bodyLeft = -1;
+            checkEnd(in.readUnsignedByte());
+            return new Frame.OfBody(bodyChannel, last);
+        }
+        int length = Math.min(in.readableBytes(), bodyLeft - 1);
+        if (length <= 0) {
+            return null;
+        }
+        bodyLeft -= length;
+        return new Frame.OfBody(bodyChannel, in.readSlice(length));
+    }
+
+    private static void checkEnd(int octet) {
+        if (octet != END) {
+            throw new AmqpException(ReplyCode.FRAME_ERROR, "a frame does not end with the octet 206");
         }
     }
 
@@ -88,7 +134,6 @@ public final class FrameReader {
                 yield new Frame.OfMethod(channel, id, MethodReader.read(id, payload));
             }
             case HEADER -> header(channel, payload);
-            case BODY -> new Frame.OfBody(channel, rest(payload));
             case HEARTBEAT -> new Frame.OfHeartbeat(channel);
             default -> throw new AmqpException(ReplyCode.FRAME_ERROR, "there is no frame type " + type);
         };
@@ -100,7 +145,9 @@ public final class FrameReader {
         if (classId != BASIC) {
             throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a content header is of class " + classId);
         }
-        return new Frame.OfHeader(channel, Fields.longLong(payload), rest(payload));
+        long bodySize = Fields.longLong(payload);
+        Fields.require(payload, Short.BYTES); // the flags of the properties
+        return new Frame.OfHeader(channel, bodySize, rest(payload));
     }
 
     private static byte[] rest(ByteBuf payload) {

@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.amqp.state.ExpectedBurst;
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
@@ -13,6 +16,7 @@ import io.millrace.record.DecodeLimits;
 import io.millrace.record.LogRecord;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +32,7 @@ import org.junit.jupiter.api.Test;
 final class BatchSenderTest {
     private final EmbeddedChannel socket = new EmbeddedChannel();
     private final Partition partition = new Partition();
-    private final MemoryBudget memory = new MemoryBudget(2 << 20);
+    private final Admission memory = new Admission(2 << 20, 0, Duration.ZERO);
     private final BatchSender sender =
             new BatchSender(partition, memory, socket.eventLoop(), InstantSource.system(), () -> partition.nanos);
     private final List<Integer> confirmed = new ArrayList<>();
@@ -131,19 +135,21 @@ final class BatchSenderTest {
 
     @Test
     void batchesWaitForTheMemoryOfOtherQueues() {
-        List<MemoryBudget.Grant> others = new ArrayList<>();
-        memory.take(MemoryBudget.Lane.APPEND, 1 << 20, Runnable::run, others::add);
+        List<Grant> others = new ArrayList<>();
+        while (memory.waiting(Lane.APPEND) == 0) {
+            others.add(memory.admit(Caller.BROKER, Lane.APPEND, Admission.SMALL_BYTES, Runnable::run, grant -> {}));
+        }
         publish(0, 5);
         publish(5, 10);
         assertThat(partition.arriving).isEmpty();
 
-        others.get(0).close();
+        others.forEach(Grant::close);
         socket.runPendingTasks();
         store(0);
         store(0);
 
         assertThat(partition.stored).isEqualTo(numbers(10));
-        assertThat(memory.usedBytes(MemoryBudget.Lane.APPEND)).isZero();
+        assertThat(memory.usedBytes(Lane.APPEND)).isZero();
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
@@ -70,6 +71,11 @@ final class LedSessionTest {
     }
 
     private final class Client implements LedSession.Receiver {
+        @Override
+        public DeliveryWindow window() {
+            return DeliveryWindow.UNLIMITED;
+        }
+
         @Override
         public void delivered(List<Delivery> deliveries) {
             events.add("delivered " + deliveries.size());

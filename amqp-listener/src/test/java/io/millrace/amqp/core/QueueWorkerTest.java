@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
@@ -128,6 +129,11 @@ final class QueueWorkerTest {
 
     /** A consumer that has ended: it gives back what arrives. */
     private final class Client implements QueueWorker.Client {
+        @Override
+        public DeliveryWindow window() {
+            return DeliveryWindow.UNLIMITED;
+        }
+
         @Override
         public void delivered(QueueWorker from, List<QueueWorker.Arrived> messages) {
             from.giveBack(

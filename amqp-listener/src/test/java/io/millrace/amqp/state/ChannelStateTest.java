@@ -7,12 +7,13 @@ import io.millrace.amqp.state.Confirms.Confirm;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod.Publish;
 import io.millrace.amqp.wire.Properties;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
@@ -24,32 +25,32 @@ final class ChannelStateTest {
 
     private static final Publish PUBLISH = new Publish("", "q", false, false);
 
-    private static byte[] body(ContentAssembly assembly) {
-        return Objects.requireNonNull(assembly.poll()).body();
-    }
-
     @Test
     void aContentIsCompleteWithItsLastByte() {
-        ContentAssembly assembly = new ContentAssembly();
+        ContentAssembly assembly = new ContentAssembly(UnpooledByteBufAllocator.DEFAULT);
         assembly.begin(PUBLISH);
-        assertThat(assembly.poll()).isNull();
+        assertThat(assembly.isComplete()).isFalse();
         assembly.header(3, Properties.none(), 10);
-        assembly.body(new byte[] {1, 2});
-        assertThat(assembly.poll()).isNull();
-        assembly.body(new byte[] {3});
-        assertThat(body(assembly)).containsExactly(1, 2, 3);
+        assembly.body(Unpooled.wrappedBuffer(new byte[] {1, 2}));
+        assertThat(assembly.isComplete()).isFalse();
+        assembly.body(Unpooled.wrappedBuffer(new byte[] {3}));
+        assertThat(assembly.isComplete()).isTrue();
+        assertThat(assembly.takeBody()).containsExactly(1, 2, 3);
+        assembly.drop();
         assertThat(assembly.isBegun()).isFalse();
 
         assembly.begin(PUBLISH);
         assembly.header(0, Properties.none(), 10);
-        assertThat(body(assembly)).isEmpty();
+        assertThat(assembly.isComplete()).isTrue();
+        assertThat(assembly.takeBody()).isEmpty();
     }
 
     @Test
     void aContentHasTheSizeOfItsHeader() {
-        ContentAssembly assembly = new ContentAssembly();
+        ContentAssembly assembly = new ContentAssembly(UnpooledByteBufAllocator.DEFAULT);
         assertThatThrownBy(() -> assembly.header(1, Properties.none(), 10)).hasMessageContaining("follows no publish");
-        assertThatThrownBy(() -> assembly.body(new byte[1])).isInstanceOf(AmqpException.class);
+        assertThatThrownBy(() -> assembly.body(Unpooled.wrappedBuffer(new byte[1])))
+                .isInstanceOf(AmqpException.class);
         assembly.begin(PUBLISH);
         assertThatThrownBy(() -> assembly.header(1L << 60, Properties.none(), 10))
                 .hasMessage("message size 1152921504606846976 is larger than configured max size 10");
@@ -57,7 +58,8 @@ final class ChannelStateTest {
         assertThatThrownBy(() -> assembly.header(-1, Properties.none(), 10)).isInstanceOf(AmqpException.class);
         assembly.begin(PUBLISH);
         assembly.header(1, Properties.none(), 10);
-        assertThatThrownBy(() -> assembly.body(new byte[2])).isInstanceOf(AmqpException.class);
+        assertThatThrownBy(() -> assembly.body(Unpooled.wrappedBuffer(new byte[2])))
+                .isInstanceOf(AmqpException.class);
     }
 
     @Test

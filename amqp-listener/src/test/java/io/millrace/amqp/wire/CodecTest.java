@@ -58,13 +58,14 @@ final class CodecTest {
     @Test
     void fixedFrames() {
         ByteBuf out = Unpooled.buffer();
-        FrameWriter.method(out, 1, ServerMethod.declareOk("q", 2, 3));
+        FrameWriter.method(1, ServerMethod.declareOk("q", 2, 3)).writeTo(out);
         assertThat(ByteBufUtil.hexDump(out))
                 .isEqualTo("01" + "0001" + "0000000e" + "0032000b" + "0171" + "00000002" + "00000003" + "ce");
 
         out.clear();
         FrameWriter.content(
-                out, 1, ServerMethod.deliver("c", 5, true, "", "q"), Properties.none(), "hello".getBytes(UTF_8), 11);
+                        1, ServerMethod.deliver("c", 5, true, "", "q"), Properties.none(), "hello".getBytes(UTF_8), 11)
+                .writeTo(out);
         assertThat(ByteBufUtil.hexDump(out))
                 .isEqualTo("01" + "0001" + "00000012" + "003c003c" + "0163" + "0000000000000005" + "01" + "00" + "0171"
                         + "ce"
@@ -253,7 +254,9 @@ final class CodecTest {
         FrameReader frames = new FrameReader(4_096);
         ByteBuf large = hex("03 0001 00001001"); // 4,097 bytes: 8 more than agreed are accepted
         assertThatThrownBy(() -> frames.next(large)).hasMessageContaining("the agreed maximum is 4096");
-        assertThat(frames.next(hex("03 0001 00001000"))).isNull();
+        assertThat(frames.next(hex("02 0001 00001000"))).isNull();
+        assertThatThrownBy(() -> new FrameReader(MAX_FRAME).next(hex("01 0001 00008001")))
+                .hasMessage("a method has 32769 bytes; the maximum is 32768");
         assertThatThrownBy(() -> frames.next(hex("03 0001 7fffffff"))).isInstanceOf(AmqpException.class);
         assertThatThrownBy(() -> frames.next(hex("08 0000 00000000 00"))).hasMessageContaining("206");
     }
