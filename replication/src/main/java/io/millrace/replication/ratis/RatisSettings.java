@@ -101,13 +101,12 @@ final class RatisSettings {
         // A leader that lost its majority starts no election for this time. The default is 10 s. If two of three
         // replicas were down and the first one returned, the replica with the longest log delayed the election that
         // long.
-        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(1));
-        // After a longer pause of the JVM, Ratis makes every leader step down. A single voter cannot have been
-        // replaced,
-        // and stepping down would only fail the appends in flight. So a standalone broker ignores pauses.
-        RaftServerConfigKeys.setSleepDeviationThreshold(properties, alone ? NEVER : seconds(1));
+        // Ratis also makes every leader step down after a JVM pause of this length. A single voter cannot have been
+        // replaced, and never loses its majority: stepping down would only fail the appends in flight.
+        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, alone ? NEVER : seconds(1));
+        RaftServerConfigKeys.setSleepDeviationThreshold(properties, seconds(1));
         // By default a pause of a minute, for example of a suspended machine, closes the server permanently.
-        RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(1, TimeUnit.HOURS));
+        RaftServerConfigKeys.setCloseThreshold(properties, alone ? NEVER : TimeDuration.valueOf(1, TimeUnit.HOURS));
     }
 
     private static void requests(RaftProperties properties) {

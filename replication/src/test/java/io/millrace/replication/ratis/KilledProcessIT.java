@@ -51,6 +51,32 @@ class KilledProcessIT {
         assertThat(acknowledged).isGreaterThan(ROUNDS);
     }
 
+    /** The writer ends at the first proposal that fails. */
+    @Test
+    void aSingleVoterKeepsLeadingAfterAPause() throws Exception {
+        Path said = directory.resolve("said");
+        Process process = start(0, said);
+        try {
+            await().atMost(Duration.ofMinutes(2)).until(() -> lines(said).size() > 1);
+            signal(process, "STOP");
+            assertThat(process.waitFor(2_500, TimeUnit.MILLISECONDS)).isFalse();
+            int before = lines(said).size();
+            signal(process, "CONT");
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> !process.isAlive() || lines(said).size() > before + 500);
+            assertThat(process.isAlive()).isTrue();
+        } finally {
+            process.destroyForcibly().waitFor();
+        }
+    }
+
+    private static void signal(Process process, String name) throws Exception {
+        assertThat(new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+
     private Process start(long seed, Path said) throws IOException {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         return new ProcessBuilder(List.of(

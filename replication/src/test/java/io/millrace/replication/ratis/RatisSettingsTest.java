@@ -81,12 +81,15 @@ class RatisSettingsTest {
 
     @Test
     void stepsDownAfterAPauseOnlyInACluster() {
-        assertThat(RaftServerConfigKeys.sleepDeviationThreshold(properties).toLong(TimeUnit.DAYS))
-                .isGreaterThan(365);
+        long year = TimeUnit.DAYS.toMillis(365);
+        assertThat(millis(RaftServerConfigKeys.LeaderElection.leaderStepDownWaitTime(properties)))
+                .isGreaterThan(year);
+        assertThat(millis(RaftServerConfigKeys.closeThreshold(properties))).isGreaterThan(year);
         RaftProperties amongOthers =
                 RatisSettings.properties(RatisConfig.member(new UUID(1, 2), 4, 2, "127.0.0.1", 0, () -> 0));
-        assertThat(millis(RaftServerConfigKeys.sleepDeviationThreshold(amongOthers)))
+        assertThat(millis(RaftServerConfigKeys.LeaderElection.leaderStepDownWaitTime(amongOthers)))
                 .isEqualTo(1_000);
+        assertThat(millis(RaftServerConfigKeys.closeThreshold(amongOthers))).isEqualTo(3_600_000);
     }
 
     @Test
@@ -94,9 +97,8 @@ class RatisSettingsTest {
         assertThat(millis(Rpc.timeoutMin(properties))).isEqualTo(1_000);
         assertThat(millis(Rpc.timeoutMax(properties))).isEqualTo(1_500);
         assertThat(RaftServerConfigKeys.LeaderElection.preVote(properties)).isTrue();
-        assertThat(millis(RaftServerConfigKeys.LeaderElection.leaderStepDownWaitTime(properties)))
+        assertThat(millis(RaftServerConfigKeys.sleepDeviationThreshold(properties)))
                 .isEqualTo(1_000);
-        assertThat(millis(RaftServerConfigKeys.closeThreshold(properties))).isEqualTo(3_600_000);
         assertThat(millis(RaftServerConfigKeys.RetryCache.expiryTime(properties)))
                 .isEqualTo(5_000);
         assertThat(Read.option(properties)).isEqualTo(Read.Option.LINEARIZABLE);
