@@ -14,7 +14,7 @@ function publishAll(topic, batches) {
     const stream = writing.publishStream(forward);
     let answers = 0;
     stream.on('data', () => answers++);
-    stream.on('error', reject); // The requests from number `answers` on are not stored, or not wholly.
+    stream.on('error', reject); // The requests from number `answers` on may not be stored, or not wholly.
     stream.on('end', () => resolve(answers));
     batches.forEach((records) => stream.write({ topic, records, producer, sequence: sequence++ }));
     stream.end();

@@ -9,7 +9,7 @@ public enum ExitCode {
     USAGE(2, "the command line is wrong"),
     /** The exit code of the JVM itself, with the options that the launcher sets. */
     OUT_OF_MEMORY(3, "out of memory; MILLRACE_JAVA_OPTS=-Xmx1g gives more"),
-    UNAVAILABLE(4, "no answer in time, or not now: a retry makes sense"),
+    UNAVAILABLE(4, "no answer in time, or not now: retry, but a write may have taken effect"),
     REFUSED(5, "the data or the request was refused: a retry fails again"),
     NOT_FOUND(6, "no such topic, partition, group or file"),
     UNEQUAL(7, "replicas do not hold equal records, or cannot read what they hold");

@@ -147,7 +147,7 @@ public final class Demo {
         progress.clear();
         MillraceException error = failure.get();
         if (error != null) {
-            throw new IOException("an event was not stored: " + error.getMessage(), error);
+            throw new IOException("an event was not acknowledged: " + error.getMessage(), error);
         }
         console.say(speed(acknowledged.get(), flights.bytes(), took));
         checks.equal(

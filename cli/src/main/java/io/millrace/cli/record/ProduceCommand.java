@@ -52,6 +52,7 @@ import picocli.CommandLine.Parameters;
             "Text is UTF-8, or has a byte order mark, or --encoding names its encoding.",
             "Empty lines are left out (the summary counts them); a carriage return before the line's end is dropped.",
             "A bad line stops the run, unless --on-error skip; either way it is named with its file and number.",
+            "Records that get no answer in time may have been stored. They are counted apart from those that were not.",
             "",
             "Examples:",
             "  millrace produce flights flights.ndjson.gz --key /origin --timestamp /date",

@@ -17,6 +17,7 @@ import io.millrace.cli.record.ProduceCommand.OnError;
 import io.millrace.cli.record.ProduceCommand.Sink;
 import io.millrace.client.MillraceException;
 import io.millrace.client.ProducerRecord;
+import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -28,15 +29,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads inputs, sends their records, and counts the results. One thread runs it; the producer's threads deliver
- * acknowledgements; any thread may call {@link #stop}. Each record that was read is acknowledged, empty, bad or failed.
- * The report names the line of each bad or failed record.
+ * acknowledgements; any thread may call {@link #stop}. Each record that was read is acknowledged, empty, bad, not
+ * stored, or of unknown outcome. The report names the line of the first record of each kind of failure.
  */
 final class ProduceRun {
     private static final int SHOWN_BAD_LINES = 10;
     private static final int LINES_PER_UPDATE = 256;
 
-    /** A record that was sent but not stored, with its line. */
-    private record Failure(String place, MillraceException error) {}
+    /**
+     * A record that was sent but not acknowledged.
+     *
+     * @param order its number among the lines of all inputs
+     */
+    private record Failure(long order, String place, MillraceException error) {}
+
+    /** Counts the failures of one kind, and keeps the one that comes first in the input. Thread safe. */
+    private static final class Failures {
+        private final AtomicLong count = new AtomicLong();
+        private final AtomicReference<@Nullable Failure> first = new AtomicReference<>();
+
+        void add(Failure failure) {
+            first.updateAndGet(known -> known == null || failure.order() < known.order() ? failure : known);
+            count.incrementAndGet();
+        }
+    }
 
     private final Terminal terminal;
     private final Sink sink;
@@ -46,8 +62,8 @@ final class ProduceRun {
     private final Progress progress;
 
     private final AtomicLong acknowledged = new AtomicLong();
-    private final AtomicLong failed = new AtomicLong();
-    private final AtomicReference<@Nullable Failure> firstFailure = new AtomicReference<>();
+    private final Failures notStored = new Failures();
+    private final Failures uncertain = new Failures();
     private volatile boolean stopped;
 
     private long lines;
@@ -101,7 +117,7 @@ final class ProduceRun {
     }
 
     private boolean ended() {
-        return stopped || stopReason != null || firstFailure.get() != null;
+        return stopped || stopReason != null || notStored.first.get() != null || uncertain.first.get() != null;
     }
 
     private void read(String input) throws IOException {
@@ -151,7 +167,7 @@ final class ProduceRun {
                 warnOfOtherText(reader, name);
             }
         } catch (BadLineException e) {
-            badLine(name + ":" + number + ": " + e.getMessage());
+            badLine(name + ":" + number + ": " + Legible.text(String.valueOf(e.getMessage())));
         }
         if (lines % LINES_PER_UPDATE == 0) {
             double done = file.totalBytes() > 0 ? (double) file.bytesRead() / file.totalBytes() : -1;
@@ -172,13 +188,14 @@ final class ProduceRun {
     }
 
     private void send(ProducerRecord record, String name, long number) throws BadLineException {
+        long order = lines;
         try {
             sink.send(record, (metadata, error) -> {
                 if (error == null) {
                     acknowledged.incrementAndGet();
                 } else {
-                    failed.incrementAndGet();
-                    firstFailure.compareAndSet(null, new Failure(name + ":" + number, error));
+                    Failures kind = error.effect() == Effect.NOT_WRITTEN ? notStored : uncertain;
+                    kind.add(new Failure(order, name + ":" + number, error));
                 }
             });
         } catch (MillraceException e) {
@@ -207,15 +224,7 @@ final class ProduceRun {
         if (!quiet) {
             terminal.err().println(summary(topic, took));
         }
-        Failure failure = firstFailure.get();
-        if (failure != null) {
-            ErrorReport report = ErrorReport.of(failure.error(), null);
-            throw new CliException(
-                    report.exitCode(),
-                    failure.place() + " was not stored: " + report.message() + "; stopped there, "
-                            + Figures.count(failed.get(), "record") + " not stored in all",
-                    failure.error());
-        }
+        checkAcknowledged(topic);
         if (refused != null) {
             throw refused;
         }
@@ -229,6 +238,34 @@ final class ProduceRun {
             return ExitCode.REFUSED;
         }
         return ExitCode.OK;
+    }
+
+    /** @throws CliException if a record has failed. An unknown outcome comes first: sending it again may duplicate it. */
+    private void checkAcknowledged(String topic) {
+        Failure unknown = uncertain.first.get();
+        Failure refused = notStored.first.get();
+        if (unknown != null) {
+            ErrorReport report = ErrorReport.of(unknown.error(), null);
+            String others = refused == null
+                    ? ""
+                    : ", and " + Figures.count(notStored.count.get(), "record") + " not stored, the first at "
+                            + refused.place();
+            throw new CliException(
+                    report.exitCode(),
+                    unknown.place() + " may have been stored: " + report.message() + "; stopped there, "
+                            + Figures.count(uncertain.count.get(), "record") + " may have been stored in all" + others
+                            + ".\n  Sending such records again can duplicate them: check first with 'millrace consume "
+                            + topic + "'.",
+                    unknown.error());
+        }
+        if (refused != null) {
+            ErrorReport report = ErrorReport.of(refused.error(), null);
+            throw new CliException(
+                    report.exitCode(),
+                    refused.place() + " was not stored: " + report.message() + "; stopped there, "
+                            + Figures.count(notStored.count.get(), "record") + " not stored in all",
+                    refused.error());
+        }
     }
 
     private void say(String message) {
@@ -247,8 +284,11 @@ final class ProduceRun {
                 .append(topic);
         text.append(" (").append(Figures.bytes(sentBytes)).append(") in ").append(Figures.duration(took));
         text.append(", ").append(Figures.rate(acknowledged.get(), took));
-        if (failed.get() > 0) {
-            text.append("; ").append(Figures.count(failed.get())).append(" not stored");
+        if (uncertain.count.get() > 0) {
+            text.append("; ").append(Figures.count(uncertain.count.get())).append(" may have been stored");
+        }
+        if (notStored.count.get() > 0) {
+            text.append("; ").append(Figures.count(notStored.count.get())).append(" not stored");
         }
         if (bad > 0 && onError == OnError.SKIP) {
             text.append("; ").append(Figures.count(bad, "bad line")).append(" skipped");

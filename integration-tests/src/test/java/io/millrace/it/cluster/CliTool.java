@@ -6,12 +6,14 @@ import io.millrace.output.StandardOutput;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -52,18 +54,25 @@ public final class CliTool {
     }
 
     public Run runWith(String input, String... arguments) {
+        return runWith(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), Map.of(), arguments);
+    }
+
+    /** @param variables added to the command's environment */
+    public Run runWith(InputStream input, Map<String, String> variables, String... arguments) {
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put("XDG_CONFIG_HOME", home.resolve("config").toString());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         StandardOutput standard = new StandardOutput(out, () -> false);
         Terminal terminal = new Terminal(
-                new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
+                input,
                 standard,
                 new PrintStream(standard, true, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),
                 false,
                 false,
                 false,
-                Map.of("XDG_CONFIG_HOME", home.resolve("config").toString()),
+                environment,
                 System::nanoTime,
                 null);
         int exitCode = Main.run(terminal, withBootstrap(arguments));

@@ -141,6 +141,20 @@ public final class ForkedBroker implements AutoCloseable {
         return process.stop();
     }
 
+    /** Stops the process until {@link #resume}: its sockets stay open, and nothing is answered. */
+    public void pause() {
+        process.pause();
+    }
+
+    public void resume() {
+        process.resume();
+    }
+
+    /** Returns a port that the ready file names, such as {@code kafkaPort}; 0: it names none. */
+    public int port(String field) {
+        return process.ready().path(field).asInt();
+    }
+
     public Path log() {
         return directory.resolve("broker.log");
     }
