@@ -10,7 +10,10 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
@@ -27,6 +30,9 @@ import org.yaml.snakeyaml.nodes.Tag;
  * is the text as written: {@code no}, {@code 1.10} and {@code 07170} are not converted. Each error names the line.
  */
 final class SettingsFile {
+    /** A character that looks like a space, in a line's indentation or key, or directly after the key's colon. */
+    private static final Pattern FALSE_SPACE = Pattern.compile("[^#:]*?:?([\\p{Zs}\\u200B&&[^ ]])");
+
     private final String name;
     private final Map<String, Entry> entries = new LinkedHashMap<>();
     /** The line of every section and setting read so far. */
@@ -46,7 +52,9 @@ final class SettingsFile {
      */
     static Map<String, Entry> read(byte[] yaml, String name) {
         SettingsFile file = new SettingsFile(name);
-        file.readDocument(file.decode(yaml));
+        String text = file.decode(yaml);
+        file.checkSpaces(text);
+        file.readDocument(text);
         return file.entries;
     }
 
@@ -62,6 +70,26 @@ final class SettingsFile {
                     + (1 + text.chars().filter(c -> c == '\n').count()) + ")");
         }
         return text.toString();
+    }
+
+    /** Text that is copied from a web page often has such spaces, and YAML's own messages do not show them. */
+    private void checkSpaces(String text) {
+        List<String> rows = text.lines().toList();
+        for (int row = 0; row < rows.size(); row++) {
+            Matcher found = FALSE_SPACE.matcher(rows.get(row));
+            if (found.lookingAt()) {
+                int character = found.group(1).codePointAt(0);
+                throw refused(String.format(
+                        Locale.ROOT,
+                        "%s has a %s (U+%04X) in line %d, column %d, which YAML does not read as a space. Replace it"
+                                + " with an ordinary space",
+                        name,
+                        Character.getName(character).toLowerCase(Locale.ROOT),
+                        character,
+                        row + 1,
+                        found.start(1) + 1));
+            }
+        }
     }
 
     private void readDocument(String text) {

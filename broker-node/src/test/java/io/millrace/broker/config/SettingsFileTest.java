@@ -107,4 +107,13 @@ final class SettingsFileTest {
     void namesTheLineOfEveryFault(String line, String message) {
         assertRefused(message, line);
     }
+
+    @Test
+    void namesACharacterThatOnlyLooksLikeASpace() {
+        assertRefused("no-break space (U+00A0) in line 2, column 13", "listen.port:\u00a07170", "http.port: 7171");
+        assertRefused("no-break space (U+00A0) in line 3, column 1", "listen:", "\u00a0\u00a0port: 7170");
+        assertRefused("zero width space (U+200B) in line 2, column 5", "http\u200b.port: 7171");
+        assertThat(load("# a\u00a0note", "cluster.rack: hall\u00a02").cluster().rack())
+                .isEqualTo("hall\u00a02");
+    }
 }

@@ -32,7 +32,7 @@ final class CsvReader extends ConvertedReader {
 
     CsvReader(InputStream in, char separator, int maxBytes) throws IOException {
         super(maxBytes);
-        csv = CSV.createParser(in);
+        csv = CSV.createParser(new EscapedControls(in));
         csv.setSchema(CsvSchema.emptySchema().withColumnSeparator(separator));
         columns = header();
     }
@@ -77,6 +77,9 @@ final class CsvReader extends ConvertedReader {
             return null; // an empty line
         }
         if (row.size() < columns.size()) {
+            if (row.stream().allMatch(field -> field.trim().isEmpty())) {
+                return null; // only control characters, such as the Ctrl-Z that ends a file of DOS
+            }
             return "it has " + row.size() + " fields, and the header in line " + headerLine + " has " + columns.size();
         }
         json.writeStartObject();
@@ -101,7 +104,7 @@ final class CsvReader extends ConvertedReader {
             }
             List<String> fields = new ArrayList<>();
             while (csv.nextToken() == JsonToken.VALUE_STRING) {
-                fields.add(csv.getText());
+                fields.add(EscapedControls.restore(csv.getText()));
             }
             return fields;
         } catch (JacksonException e) {

@@ -1,10 +1,19 @@
 package io.millrace.cli.input;
 
 import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonPointer;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 
-/** Error messages for JSON that cannot be parsed. */
+/** Error messages for JSON that cannot be parsed, or that lacks a field. */
 final class JsonErrors {
+    private static final int MAX_NAMES = 30;
+    private static final int MAX_NAME_CHARS = 60;
+
     private JsonErrors() {}
 
     static String reason(JacksonException error) {
@@ -15,5 +24,36 @@ final class JsonErrors {
         return message.startsWith("Invalid UTF-8")
                 ? message + "; --encoding names another encoding, such as windows-1252"
                 : message;
+    }
+
+    /**
+     * Returns pointers to the fields of the deepest object on the way of {@code wanted}; empty if there are none.
+     *
+     * @param json before a value that is valid
+     */
+    static String fieldsNear(JsonPointer wanted, JsonParser json) throws IOException {
+        List<String> names = new ArrayList<>();
+        JsonPointer rest = wanted;
+        if (json.nextToken() != JsonToken.START_OBJECT) {
+            return "";
+        }
+        while (json.nextToken() == JsonToken.FIELD_NAME) {
+            String pointer = json.getParsingContext().pathAsPointer().toString();
+            JsonPointer below = rest.matchProperty(json.currentName());
+            if (json.nextToken() == JsonToken.START_OBJECT && below != null) {
+                rest = below;
+                names.clear();
+            } else {
+                json.skipChildren();
+                if (names.size() <= MAX_NAMES) {
+                    names.add(names.size() < MAX_NAMES ? shorten(pointer) : "...");
+                }
+            }
+        }
+        return String.join(", ", names);
+    }
+
+    private static String shorten(String name) {
+        return name.length() > MAX_NAME_CHARS ? name.substring(0, MAX_NAME_CHARS) + "..." : name;
     }
 }

@@ -79,9 +79,11 @@ public final class NdjsonParser implements RecordParser {
         } catch (IOException e) {
             throw new BadLineException("it is no JSON: " + e.getMessage(), e);
         }
-        byte @Nullable [] keyBytes = keyPointer == null ? null : utf8(found(key, keyPointer));
-        Long timestampMillis = timePointer == null ? null : (Long) timestamps.parseMillis(found(time, timePointer));
-        return template.record(timestampMillis, keyBytes, Arrays.copyOfRange(buffer, start, start + length));
+        byte[] value = Arrays.copyOfRange(buffer, start, start + length);
+        byte @Nullable [] keyBytes = keyPointer == null ? null : utf8(found(key, keyPointer, value));
+        Long timestampMillis =
+                timePointer == null ? null : (Long) timestamps.parseMillis(found(time, timePointer, value));
+        return template.record(timestampMillis, keyBytes, value);
     }
 
     /**
@@ -100,11 +102,17 @@ public final class NdjsonParser implements RecordParser {
         return key.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String found(@Nullable String text, JsonPointer pointer) throws BadLineException {
-        if (text == null) {
-            throw new BadLineException("there is nothing at " + pointer);
+    private static String found(@Nullable String text, JsonPointer pointer, byte[] value) throws BadLineException {
+        if (text != null) {
+            return text;
         }
-        return text;
+        try (JsonParser json = JSON.createParser(value)) {
+            String fields = JsonErrors.fieldsNear(pointer, json);
+            throw new BadLineException(
+                    "there is nothing at " + pointer + (fields.isEmpty() ? "" : "; the record has " + fields));
+        } catch (IOException e) {
+            throw new BadLineException("there is nothing at " + pointer, e);
+        }
     }
 
     /**

@@ -269,4 +269,11 @@ class InputOpenerTest {
             assertThat(opener.open(file).reader().next()).isTrue();
         }
     }
+
+    @Test
+    void keepsControlCharactersAtTheEdgesOfCsvFields() throws Exception {
+        String csv = "a,b,c\n\u001b[31mred\u0007, \"\u0001,\u007f\" ,\u007f[\n\u001a";
+        assertThat(records(InputFormat.CSV, "colours.csv", csv.getBytes(UTF_8)))
+                .containsExactly("{\"a\":\"\\u001B[31mred\\u0007\",\"b\":\"\\u0001,\u007f\",\"c\":\"\u007f[\"}");
+    }
 }

@@ -155,4 +155,17 @@ class RecordParserTest {
                 .isInstanceOf(BadLineException.class)
                 .hasMessageContaining("--zone Europe/Berlin");
     }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "/customer | there is nothing at /customer; the record has /CUSTOMER, /user, /a~1b",
+                "/user/id  | there is nothing at /user/id; the record has /user/ID, /user/tags",
+            })
+    void listsTheFieldsWhereAPointerSelectsNothing(String pointer, String message) {
+        String line = "{\"CUSTOMER\":\"ada\",\"user\":{\"ID\":1,\"tags\":{\"x\":2}},\"a/b\":3}";
+        assertThatThrownBy(() -> parse(new NdjsonParser(FLIGHTS, pointer, null), line))
+                .hasMessage(message);
+    }
 }
