@@ -227,10 +227,10 @@ public final class ConnectionOptions {
             if (context != null) {
                 throw new CliException(ExitCode.USAGE, "--bootstrap and --context both name brokers: give one of them");
             }
-            return new Target(bootstrap, forward, "--bootstrap");
+            return named(terminal, bootstrap, "--bootstrap");
         }
         if (context == null && !variable.isEmpty()) {
-            return new Target(variable, forward, "MILLRACE_BOOTSTRAP");
+            return named(terminal, variable, "MILLRACE_BOOTSTRAP");
         }
         Contexts contexts = contexts(terminal);
         String name = context == null ? contexts.current() : context;
@@ -246,12 +246,28 @@ public final class ConnectionOptions {
                     "there is no context '" + context + "'; 'millrace context list' shows those that there are");
         }
         AdminTokenFile local = AdminTokenFile.of(terminal.environment());
-        if (local != null && local.authorities() != null) {
-            secured = tls.config(terminal.environment(), TlsConfig.of(local.authorities()));
-        }
         return local == null
                 ? new Target(DEFAULT_BOOTSTRAP, forward, "")
-                : new Target(local.address(), forward, "admin.token", local);
+                : withAdminToken(terminal, local.address(), "admin.token", local);
+    }
+
+    /** The CA and token of MILLRACE_DATA_DIRECTORY apply if the address is that of the directory's broker. */
+    private Target named(Terminal terminal, String address, String origin) {
+        AdminTokenFile local = AdminTokenFile.ofBrokerAt(address, terminal.environment());
+        if (local == null) {
+            return new Target(address, forward, origin);
+        }
+        // Options that name whom to trust come first.
+        return secured == null
+                ? withAdminToken(terminal, address, origin, local)
+                : new Target(address, forward, origin, local);
+    }
+
+    private Target withAdminToken(Terminal terminal, String address, String origin, AdminTokenFile local) {
+        if (local.authorities() != null) {
+            secured = tls.config(terminal.environment(), TlsConfig.of(local.authorities()));
+        }
+        return new Target(address, forward, origin, local);
     }
 
     private static Contexts contexts(Terminal terminal) {

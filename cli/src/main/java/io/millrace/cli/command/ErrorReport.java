@@ -66,9 +66,9 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case UNAUTHENTICATED ->
                 text(failure).contains("accepts only TLS")
                         ? "--ca names the file with the authority of the broker's certificate: ca.pem. On the broker's own"
-                                + " machine, the owner of its data directory sets MILLRACE_DATA_DIRECTORY instead."
+                                + " machine, the owner of its data directory sets MILLRACE_DATA_DIRECTORY instead, and names no other broker."
                         : "'millrace login --user NAME' logs in. On the broker's own machine, the owner of its data directory needs"
-                                + " no login: set MILLRACE_DATA_DIRECTORY.";
+                                + " no login: set MILLRACE_DATA_DIRECTORY, and name no other broker.";
             case NOT_AUTHORIZED -> "An administrator can allow it: 'millrace allow --help'.";
             case INTERNAL -> "This looks like a bug. The broker's log has more.";
             default -> "";

@@ -2,6 +2,8 @@ package io.millrace.cli.context;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -17,11 +19,12 @@ import org.jspecify.annotations.Nullable;
 public record AdminTokenFile(
         String address, String token, @Nullable Path authorities) {
     private static final String NAME = "admin.token";
+    private static final String VARIABLE = "MILLRACE_DATA_DIRECTORY";
     private static final String STANDARD_DIRECTORY = "/var/lib/millrace";
 
     /** Returns the file of the broker whose data directory the environment names; null: there is none to read. */
     public static @Nullable AdminTokenFile of(Map<String, String> environment) {
-        Path file = Path.of(environment.getOrDefault("MILLRACE_DATA_DIRECTORY", STANDARD_DIRECTORY), NAME);
+        Path file = Path.of(environment.getOrDefault(VARIABLE, STANDARD_DIRECTORY), NAME);
         if (!Files.isReadable(file)) {
             return null;
         }
@@ -37,6 +40,27 @@ public record AdminTokenFile(
         return address == null || token == null
                 ? null
                 : new AdminTokenFile(address, token, authorities == null ? null : Path.of(authorities));
+    }
+
+    /** Returns the file of MILLRACE_DATA_DIRECTORY if its broker has this address; otherwise null. */
+    public static @Nullable AdminTokenFile ofBrokerAt(String address, Map<String, String> environment) {
+        AdminTokenFile file = environment.containsKey(VARIABLE) ? of(environment) : null;
+        return file != null && file.isAt(address.strip()) ? file : null;
+    }
+
+    /** The file has the loopback address also for a broker that listens on all addresses of this machine. */
+    private boolean isAt(String other) {
+        int colon = address.lastIndexOf(':');
+        if (colon < 0 || other.contains(",") || !other.endsWith(address.substring(colon))) {
+            return false;
+        }
+        try {
+            InetAddress own = InetAddress.getByName(address.substring(0, colon));
+            InetAddress given = InetAddress.getByName(other.substring(0, other.lastIndexOf(':')));
+            return given.equals(own) || (own.isLoopbackAddress() && NetworkInterface.getByInetAddress(given) != null);
+        } catch (IOException e) {
+            return false; // the connection fails too, with its own message
+        }
     }
 
     /** Returns the address only: the token is a secret. */
