@@ -33,10 +33,14 @@ security: ""
 
 # For clients of Apache Kafka, at port 9092: docs/from-kafka.md.
 kafka:
-  enabled: false
+  enabled: true
   # For such clients outside of the Kubernetes cluster: the address of each broker, in the order of the pods, such as kafka-1.example.org:9093. Each must
   # lead to port 9093 of its pod, through a Service or load balancer of your own, and its name must be in the broker's certificate.
   outside: []
+
+# For clients of RabbitMQ, at port 5672: docs/from-rabbitmq.md. Any broker serves every queue.
+amqp:
+  enabled: true
 
 storage:
   size: 100Gi

@@ -11,6 +11,7 @@
 # The cluster is secured. With MILLRACE_SECURITY=off in the environment of the first `up` it is open.
 # Each container can read the keys of all brokers and of the authority; on machines of their own give each broker only its folder.
 # From outside the containers the brokers' own addresses mean nothing: --forward has those that are reached pass on what others lead.
+# Clients of Kafka connect to localhost:9092, and those of RabbitMQ to localhost:5672; in other containers, to the same ports of broker-1.
 name: millrace
 
 x-image: &image
@@ -38,6 +39,11 @@ x-settings: &settings
   MILLRACE_SECURITY: ${MILLRACE_SECURITY:-auto}
   MILLRACE_CLUSTER_SEEDS: broker-1:7072,broker-2:7072,broker-3:7072
   MILLRACE_TLS_AUTHORITIES: /etc/millrace/tls/ca.pem
+  # Kafka's clients connect to every broker. Those on the host reach port 9093, and are told the published ports.
+  MILLRACE_KAFKA_OUTSIDE_PORT: 9093
+  MILLRACE_KAFKA_OUTSIDE_ADVERTISED_HOST: localhost
+  # For an open cluster. The HTTP ports are published on loopback only.
+  MILLRACE_HTTP_CONSOLE_HOSTS: localhost
 
 services:
   # Creates the certificates once.
@@ -56,7 +62,8 @@ services:
       MILLRACE_TLS_KEY: /etc/millrace/tls/1/broker.key
       MILLRACE_LISTEN_ADVERTISED_HOST: broker-1
       MILLRACE_CLUSTER_ADVERTISED_HOST: broker-1
-    ports: ["127.0.0.1:7070:7070", "127.0.0.1:7071:7071"]
+      MILLRACE_KAFKA_OUTSIDE_ADVERTISED_PORT: 9092
+    ports: ["127.0.0.1:7070:7070", "127.0.0.1:7071:7071", "127.0.0.1:9092:9093", "127.0.0.1:5672:5672"]
     volumes: ["broker-1:/var/lib/millrace", "certificates:/etc/millrace/tls:ro"]
   broker-2:
     <<: *broker
@@ -67,7 +74,8 @@ services:
       MILLRACE_TLS_KEY: /etc/millrace/tls/2/broker.key
       MILLRACE_LISTEN_ADVERTISED_HOST: broker-2
       MILLRACE_CLUSTER_ADVERTISED_HOST: broker-2
-    ports: ["127.0.0.1:7170:7070", "127.0.0.1:7171:7071"]
+      MILLRACE_KAFKA_OUTSIDE_ADVERTISED_PORT: 9192
+    ports: ["127.0.0.1:7170:7070", "127.0.0.1:7171:7071", "127.0.0.1:9192:9093", "127.0.0.1:5772:5672"]
     volumes: ["broker-2:/var/lib/millrace", "certificates:/etc/millrace/tls:ro"]
   broker-3:
     <<: *broker
@@ -78,7 +86,8 @@ services:
       MILLRACE_TLS_KEY: /etc/millrace/tls/3/broker.key
       MILLRACE_LISTEN_ADVERTISED_HOST: broker-3
       MILLRACE_CLUSTER_ADVERTISED_HOST: broker-3
-    ports: ["127.0.0.1:7270:7070", "127.0.0.1:7271:7071"]
+      MILLRACE_KAFKA_OUTSIDE_ADVERTISED_PORT: 9292
+    ports: ["127.0.0.1:7270:7070", "127.0.0.1:7271:7071", "127.0.0.1:9292:9093", "127.0.0.1:5872:5672"]
     volumes: ["broker-3:/var/lib/millrace", "certificates:/etc/millrace/tls:ro"]
 
 volumes:

@@ -7,9 +7,15 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci --ignore-scripts --no-audit --no-fund --silent
 render() { GO111MODULE=off GOPATH=/usr/share/gocode go run render.go "$@"; }
 
-for values in open.yaml everything.yaml; do
+for values in open.yaml everything.yaml grpc-only.yaml; do
     render "$values" >node_modules/rendered.yaml
     node validate.mjs <node_modules/rendered.yaml
+    # Each protocol is in both Services, the network policy and the container, or in none of them.
+    expected=$([ "$values" = grpc-only.yaml ] && echo 0 || echo 4)
+    for protocol in kafka amqp; do
+        found=$(grep -cE -- "- (name|port): $protocol\$" node_modules/rendered.yaml || true)
+        [ "$found" = "$expected" ] || { echo "$values: the port $protocol occurs $found times, not $expected" >&2 && exit 1; }
+    done
 done
 UPGRADE=1 render >node_modules/rendered.yaml
 node validate.mjs <node_modules/rendered.yaml

@@ -25,6 +25,11 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if eq $text "false" }}off{{ else if eq $text "true" }}on{{ else }}{{ $text }}{{ end }}
 {{- end }}
 
+{{- /* Empty if AMQP is off. With --reuse-values, the values of an older chart have no section amqp. */ -}}
+{{- define "millrace.hasAmqp" -}}
+{{- if and .Values.amqp .Values.amqp.enabled }}true{{ end }}
+{{- end }}
+
 {{- /* KEY=VALUE for a list of both. Helm reads each number as a float, and would print a million as 1e+06. */ -}}
 {{- define "millrace.setting" -}}
 {{- $key := first . }}{{ $value := last . }}

@@ -29,6 +29,9 @@ spec:
         {{- if .Values.kafka.enabled }}
         - port: kafka
         {{- end }}
+        {{- if include "millrace.hasAmqp" . }}
+        - port: amqp
+        {{- end }}
     {{- if and .Values.kafka.enabled .Values.kafka.outside }}
     # Kafka's clients outside of the cluster.
     - ports:

@@ -17,6 +17,11 @@ spec:
       port: 9092
       targetPort: kafka
     {{- end }}
+    {{- if include "millrace.hasAmqp" . }}
+    - name: amqp
+      port: 5672
+      targetPort: amqp
+    {{- end }}
 ---
 # An address for each broker.
 apiVersion: v1
@@ -52,4 +57,9 @@ spec:
     - name: kafka
       port: 9092
       targetPort: kafka
+    {{- end }}
+    {{- if include "millrace.hasAmqp" . }}
+    - name: amqp
+      port: 5672
+      targetPort: amqp
     {{- end }}

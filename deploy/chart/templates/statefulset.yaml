@@ -105,10 +105,10 @@ spec:
             - cluster.advertised-host=$(POD_NAME).{{ include "millrace.name" . }}-brokers.{{ .Release.Namespace }}.svc
             - --set
             - cluster.seeds={{ include "millrace.seeds" . }}
-            {{- if .Values.kafka.enabled }}
             - --set
-            - kafka.port=9092
-            {{- end }}
+            - kafka.port={{ if .Values.kafka.enabled }}9092{{ else }}-1{{ end }}
+            - --set
+            - amqp.port={{ if include "millrace.hasAmqp" . }}5672{{ else }}-1{{ end }}
             {{- range $key, $value := .Values.settings }}
             - --set
             - {{ include "millrace.setting" (list $key $value) | quote }}
@@ -138,6 +138,10 @@ spec:
             - name: kafka-outside
               containerPort: 9093
             {{- end }}
+            {{- end }}
+            {{- if include "millrace.hasAmqp" . }}
+            - name: amqp
+              containerPort: 5672
             {{- end }}
           # /livez answers as soon as the HTTP port is open: also while the broker opens its shards, or waits for the other seeds.
           startupProbe:
