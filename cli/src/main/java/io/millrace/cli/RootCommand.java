@@ -77,7 +77,7 @@ import picocli.CommandLine.Spec;
             "First steps:",
             "  millrace demo                          200,000 real events through a broker, checked",
             "  millrace broker --data ./data          starts a broker here",
-            "  millrace topic create flights --partitions 6",
+            "  millrace topic create flights --partitions 8",
             "  millrace produce flights events.ndjson --key /origin --timestamp /date",
             "  millrace consume flights --max 10"
         })
