@@ -50,6 +50,7 @@ import io.millrace.broker.queue.admin.DeadLetters;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueDeclares;
+import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
 import java.security.SecureRandom;
@@ -169,6 +170,7 @@ final class CoreParts {
                 metrics.times("millrace.produce", "From a batch's arrival to its acknowledgement"));
         PlainRecords plain = new PlainRecords(partitions, topics, appends, environment.time(), nanos);
         QueueAdmin queues = new QueueAdmin(shared, partitions, toShards, environment.random(), nanos);
+        RecordLoader loader = new RecordLoader(admission, pools.readers());
         Groups groups = new Groups(partitions, toShards, environment.random());
         Fetches fetches =
                 new Fetches(partitions, groups, nanos, pools.readers(), pools.timers(), BrokerMetrics.reads(metrics));
@@ -226,8 +228,9 @@ final class CoreParts {
                         queues,
                         new QueueDeclares(
                                 topics, queues, new SharedChanges(shared, pools.declares()), pools.declares()),
-                        new QueueDispatch(partitions, pools.queues(), pools.readers(), environment.time(), nanos),
-                        new DeadLetters(queues, partitions, plain, nanos)),
+                        new QueueDispatch(partitions, pools.queues(), loader, environment.time(), nanos),
+                        new DeadLetters(queues, partitions, loader, plain, nanos),
+                        loader),
                 new MemoryBudget(limits.bytesInFlight()),
                 admission,
                 verification(toShards, pools.checks()),

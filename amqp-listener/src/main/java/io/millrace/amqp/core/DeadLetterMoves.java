@@ -8,22 +8,25 @@ import io.millrace.amqp.state.RoutingKeys;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.Properties;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.admin.DeadMessages;
-import io.millrace.broker.queue.admin.QueueAdmin;
-import io.millrace.broker.queue.admin.QueueAdmin.Browsed;
-import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
+import io.millrace.broker.queue.admin.PageTurns;
+import io.millrace.broker.queue.admin.QueueBrowser;
+import io.millrace.broker.queue.admin.QueueBrowser.Browsed;
+import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueRecord;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -35,104 +38,196 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Publishes dead messages to the dead-letter exchange of their queue. It works at the queue's leader. The copies are
- * stored first, then the queue forgets the messages: after a crash in between, a message is copied again. Messages
- * without a dead-letter exchange are dropped. Thread safe.
+ * stored first, then the queue forgets the messages: after a crash in between, a message is copied again. Thread safe.
+ *
+ * <p>A message that leads to no queue, or that a full queue refuses, is dropped. A queue with at-least-once dead
+ * lettering keeps it instead, and tries again.
  */
 final class DeadLetterMoves {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterMoves.class);
+
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
     private static final int MOST_AT_ONCE = 500;
-    private static final int FIRST_AT_ONCE = 8;
 
-    /** The size of the messages that are copied together. A single one may be larger. */
-    private static final int BYTES_AT_ONCE = 1 << 20;
+    /** Maximum number of kept messages of a queue that some of their target queues have, and others do not. */
+    private static final int MAX_PARTLY_COPIED = 10_000;
 
-    private static final int PAUSE_SECONDS = 1;
+    private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final QueueAdmin admin;
+    /** The pause after a pass that left messages, as a multiple of the duration of the pass. */
+    private static final int PAUSE_FACTOR = 10;
+
+    private final QueueCore core;
     private final AmqpQueues queues;
     private final ExchangesByVhost exchanges;
     private final QueueWays ways;
     private final Publisher publisher;
     private final Executor calls;
     private final LongSupplier nanos;
+    private final PageTurns turns;
 
     /** The queues whose dead messages are being copied, and whether others died since that began. */
     private final Map<QualifiedName, Boolean> moving = new ConcurrentHashMap<>();
 
     /** @param calls runs calls that block */
     DeadLetterMoves(
-            QueueAdmin admin,
+            QueueCore core,
             AmqpQueues queues,
             ExchangesByVhost exchanges,
             QueueWays ways,
             Publisher publisher,
             Executor calls,
             LongSupplier nanos) {
-        this.admin = admin;
+        this.core = core;
         this.queues = queues;
         this.exchanges = exchanges;
         this.ways = ways;
         this.publisher = publisher;
         this.calls = calls;
         this.nanos = nanos;
+        this.turns = new PageTurns(core.loader().admission().limitBytes(Lane.QUEUE_READ) / 4, calls);
     }
 
     /** Copies the dead messages of a queue, later. */
     void begin(QualifiedName queue) {
         if (moving.put(queue, true) == null) {
-            calls.execute(() -> move(queue, FIRST_AT_ONCE));
+            new Mover(queue).beginPass();
         }
     }
 
-    private void move(QualifiedName name, int atOnce) {
-        moving.put(name, false);
-        AmqpQueue queue = queues.find(name);
-        // A new leader begins with all dead messages that it finds.
-        if (queue == null || !queue.isDeclared() || !ways.isLedHere(queue)) {
-            moving.remove(name);
-            return;
+    /** Passes over the dead messages of one queue, a page at a time, until none is left. One step runs at a time. */
+    private final class Mover {
+        private final QualifiedName name;
+
+        /** The queues that have a kept message already, by its offset. They get no second copy. */
+        private final Map<Long, Set<UUID>> copiedTo = new ConcurrentHashMap<>();
+
+        private @Nullable UUID queueId;
+        private long beginNanos;
+        private boolean hasKept;
+
+        Mover(QualifiedName name) {
+            this.name = name;
         }
-        List<Browsed> dead;
-        try {
-            dead = admin.browse(Caller.BROKER.in(name.namespace()), name.name(), 0, true, 0, atOnce, true);
-        } catch (FaultException e) {
-            later(name, e);
-            return;
+
+        void beginPass() {
+            moving.put(name, false);
+            beginNanos = nanos.getAsLong();
+            hasKept = false;
+            turns.await(turn -> read(0, turn));
         }
-        List<Browsed> readable =
-                dead.stream().filter(one -> one.record() != null).toList();
-        if (readable.isEmpty()) {
-            if (!moving.remove(name, false)) {
-                calls.execute(() -> move(name, FIRST_AT_ONCE));
+
+        private void read(long from, PageTurns.Turn turn) {
+            AmqpQueue queue = queues.find(name);
+            // A new leader begins with all dead messages that it finds.
+            if (queue == null || !queue.isDeclared() || !ways.isLedHere(queue)) {
+                turn.close();
+                endPass(false);
+                return;
             }
-            return;
+            if (!queue.entry().id().equals(queueId)) {
+                queueId = queue.entry().id();
+                copiedTo.clear();
+            }
+            var unused = CompletableFuture.completedFuture(Caller.BROKER.in(name.namespace()))
+                    .thenCompose(
+                            caller -> core.browser().browse(caller, name.name(), 0, true, from, MOST_AT_ONCE, true))
+                    .thenApply(loaded -> {
+                        // A publish may wait for a full disk, and must not keep queues from reading meanwhile.
+                        try (loaded) {
+                            turn.loaded(loaded.grant().bytes());
+                            return loaded.value();
+                        }
+                    })
+                    .thenComposeAsync(page -> move(queue, page), calls)
+                    .whenComplete((next, failure) -> {
+                        turn.close();
+                        if (failure != null) {
+                            LOG.debug("The dead messages of queue {} stay for now", name, failure);
+                            endPass(true);
+                        } else if (next.isPresent() && copiedTo.size() < MAX_PARTLY_COPIED) {
+                            turns.await(another -> read(next.getAsLong(), another));
+                        } else {
+                            endPass(hasKept || next.isPresent());
+                        }
+                    });
         }
-        List<Long> copied = new ArrayList<>();
-        List<CompletableFuture<?>> copies = new ArrayList<>();
-        long bytes = 0;
-        for (Browsed one : readable) {
-            LogRecord record = Objects.requireNonNull(one.record());
-            byte[] value = record.value();
-            bytes += value == null ? 0 : value.length;
-            copied.add(one.state().offset());
-            copies.add(copy(queue, one.state(), Message.of(record, name.name())));
+
+        /** Copies a page and forgets its messages, except those that are kept. Returns where the next page begins. */
+        private CompletableFuture<OptionalLong> move(AmqpQueue queue, QueueBrowser.Page page) {
+            Map<Long, CompletableFuture<Boolean>> copies = new LinkedHashMap<>();
+            for (Browsed one : page.messages()) {
+                LogRecord record = one.record();
+                if (record != null) {
+                    copies.put(record.offset(), copy(queue, one.state(), Message.of(record, name.name())));
+                }
+            }
+            OptionalLong next = page.next();
+            return CompletableFuture.allOf(copies.values().toArray(CompletableFuture[]::new))
+                    .thenApplyAsync(
+                            all -> {
+                                List<Long> done = copies.keySet().stream()
+                                        .filter(offset -> Objects.requireNonNull(copies.get(offset))
+                                                .join())
+                                        .toList();
+                                hasKept |= done.size() < copies.size();
+                                if (!done.isEmpty()) {
+                                    forget(name, done);
+                                    done.forEach(copiedTo::remove);
+                                }
+                                return next;
+                            },
+                            calls);
         }
-        int next = bytes > BYTES_AT_ONCE ? Math.max(1, atOnce / 2) : Math.min(MOST_AT_ONCE, 2 * atOnce);
-        var unused = CompletableFuture.allOf(copies.toArray(CompletableFuture[]::new))
-                .thenRunAsync(() -> forget(name, copied), calls)
-                .whenComplete((done, failure) -> {
-                    if (failure == null) {
-                        calls.execute(() -> move(name, next));
-                    } else {
-                        later(name, failure);
-                    }
-                });
+
+        /** Publishes a dead message. Completes when the copies are stored, with whether the queue may forget it. */
+        private CompletableFuture<Boolean> copy(AmqpQueue queue, QueueRecord state, Message message) {
+            Letter letter = letter(queue, state, message);
+            boolean isKept = queue.declared().keepsDeadLetters();
+            if (letter == null || letter.targets().isEmpty()) {
+                return CompletableFuture.completedFuture(letter == null || !isKept);
+            }
+            Set<UUID> served = copiedTo.getOrDefault(state.offset(), Set.of());
+            CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+            for (AmqpQueue target : letter.targets()) {
+                if (!served.contains(target.entry().id())) {
+                    all = all.thenCombine(publish(letter, target, state.offset(), isKept), Boolean::logicalAnd);
+                }
+            }
+            return all;
+        }
+
+        private CompletableFuture<Boolean> publish(Letter letter, AmqpQueue target, long offset, boolean isKept) {
+            CompletableFuture<Boolean> done = new CompletableFuture<>();
+            publisher.publish(List.of(target), letter.message(), letter.properties(), fault -> {
+                if (fault == null) {
+                    copiedTo.computeIfAbsent(offset, any -> ConcurrentHashMap.newKeySet())
+                            .add(target.entry().id());
+                }
+                // By default a full queue that refuses messages gets no dead letters either, as in RabbitMQ.
+                done.complete(fault == null || (!isKept && Publisher.isRefusal(fault)));
+            });
+            return done;
+        }
+
+        private void endPass(boolean isIncomplete) {
+            if (isIncomplete) {
+                long pause = PAUSE_FACTOR * (nanos.getAsLong() - beginNanos);
+                CompletableFuture.delayedExecutor(
+                                Math.max(MIN_PAUSE_NANOS, Math.min(MAX_PAUSE_NANOS, pause)),
+                                TimeUnit.NANOSECONDS,
+                                calls)
+                        .execute(this::beginPass);
+            } else if (!moving.remove(name, false)) {
+                beginPass();
+            }
+        }
     }
 
     private void forget(QualifiedName queue, List<Long> offsets) {
         DeadMessages.Selection selection = new DeadMessages.Selection(0, offsets.get(0), offsets, "", offsets.size());
-        new DeadMessages(admin)
+        new DeadMessages(core.admin())
                 .forget(
                         Caller.BROKER.in(queue.namespace()),
                         queue.name(),
@@ -141,17 +236,14 @@ final class DeadLetterMoves {
                         nanos.getAsLong() + TIMEOUT_NANOS);
     }
 
-    private void later(QualifiedName queue, Throwable failure) {
-        LOG.debug("The dead messages of queue {} stay for now", queue, failure);
-        CompletableFuture.delayedExecutor(PAUSE_SECONDS, TimeUnit.SECONDS, calls)
-                .execute(() -> move(queue, FIRST_AT_ONCE));
-    }
+    /** A dead message as it is published, and the queues that it leads to. */
+    private record Letter(Message message, Properties properties, List<AmqpQueue> targets) {}
 
-    /** Publishes a dead message. Completes when the copies are stored, or at once if it leads to no queue. */
-    private CompletableFuture<?> copy(AmqpQueue queue, QueueRecord state, Message message) {
+    /** Returns null if the message is to be dropped. */
+    private @Nullable Letter letter(AmqpQueue queue, QueueRecord state, Message message) {
         String exchange = queue.declared().deadLetterExchange();
         if (exchange == null) {
-            return CompletableFuture.completedFuture(true);
+            return null;
         }
         Reason reason = reason(queue, state);
         Message letter = message;
@@ -174,27 +266,14 @@ final class DeadLetterMoves {
             read = Properties.read(properties);
         } catch (AmqpException e) {
             LOG.warn("A dead message of queue {} is dropped: its properties are damaged", queue.name(), e);
-            return CompletableFuture.completedFuture(true);
+            return null;
         }
         Map<String, @Nullable Object> headers = read.headers();
         List<AmqpQueue> targets =
                 exchanges.of(queue.topic().namespace()).route(exchange, new RoutedMessage(keys, headers)).stream()
                         .filter(target -> reason == Reason.REJECTED || !Deaths.isCycle(headers, target.name()))
                         .toList();
-        if (targets.isEmpty()) {
-            return CompletableFuture.completedFuture(true);
-        }
-        CompletableFuture<Boolean> stored = new CompletableFuture<>();
-        publisher.publish(targets, letter, read, fault -> complete(stored, fault));
-        return stored;
-    }
-
-    private static void complete(CompletableFuture<Boolean> stored, @Nullable Fault fault) {
-        if (fault == null || Publisher.isRefusal(fault)) {
-            stored.complete(true); // a full queue that refuses messages gets no dead letters either, as in RabbitMQ
-        } else {
-            stored.completeExceptionally(fault.asException());
-        }
+        return new Letter(letter, read, targets);
     }
 
     private static Reason reason(AmqpQueue queue, QueueRecord state) {

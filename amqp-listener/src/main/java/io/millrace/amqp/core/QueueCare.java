@@ -24,7 +24,7 @@ public final class QueueCare implements QueueListener {
             Publisher publisher,
             Executor calls,
             LongSupplier nanos) {
-        this.deadLetters = new DeadLetterMoves(core.queues().admin(), queues, exchanges, ways, publisher, calls, nanos);
+        this.deadLetters = new DeadLetterMoves(core.queues(), queues, exchanges, ways, publisher, calls, nanos);
         this.queues = queues;
         this.unused = new UnusedQueues(core.partitions(), queues, ways, nanos);
     }

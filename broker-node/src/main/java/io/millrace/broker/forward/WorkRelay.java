@@ -9,6 +9,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.RelayMemory;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
@@ -41,6 +42,7 @@ final class WorkRelay implements QueueDispatch.Session {
     private final int broker;
     private final Outcomes outcomes;
     private final WorkerLine line;
+    private final RelayMemory memory;
     private final ReentrantLock lock = new ReentrantLock();
 
     @GuardedBy("lock")
@@ -63,6 +65,7 @@ final class WorkRelay implements QueueDispatch.Session {
         this.broker = broker;
         this.outcomes = outcomes;
         this.line = line;
+        this.memory = new RelayMemory(line.window(), this::reserved);
     }
 
     /** @param id the same on each stream of the worker */
@@ -81,6 +84,7 @@ final class WorkRelay implements QueueDispatch.Session {
                 .setHello(WorkRequest.Hello.newBuilder()
                         .setQueue(queue)
                         .setSessionId(IdBytes.of(id))
+                        .setReserves(true)
                         .setPolling(isPolling)));
         return relay;
     }
@@ -108,6 +112,11 @@ final class WorkRelay implements QueueDispatch.Session {
         } finally {
             lock.unlock();
         }
+    }
+
+    private void reserved(long id) {
+        var unused = send(WorkRequest.newBuilder()
+                .setReserved(WorkRequest.Reserved.newBuilder().setId(id)));
     }
 
     @Override
@@ -212,7 +221,7 @@ final class WorkRelay implements QueueDispatch.Session {
                     line.deliver(
                             response.getDeliveries().getAsOfPing(),
                             response.getDeliveries().getMessagesList().stream()
-                                    .map(WorkRelay::delivery)
+                                    .map(WorkRelay.this::delivery)
                                     .toList());
                 case SETTLED -> {
                     Waiter waiter = taken(response.getSettled().getId());
@@ -223,6 +232,9 @@ final class WorkRelay implements QueueDispatch.Session {
                                         .toList());
                     }
                 }
+                case RESERVE ->
+                    memory.request(
+                            response.getReserve().getId(), response.getReserve().getBytes());
                 case DRAINED -> line.drained();
                 case RECEIPT -> received(response.getReceipt().getId());
                 case PONG, RENEWED, MESSAGE_NOT_SET -> {}
@@ -250,6 +262,7 @@ final class WorkRelay implements QueueDispatch.Session {
         } finally {
             lock.unlock();
         }
+        memory.close();
         left.forEach(waiter -> waiter.fail(why));
         line.end(why);
     }
@@ -286,7 +299,7 @@ final class WorkRelay implements QueueDispatch.Session {
         return new Settled(result.hasError() ? FaultCodec.decode(result.getError()) : null, result.getAlready(), null);
     }
 
-    private static Delivery delivery(QueueMessage message) {
+    private Delivery delivery(QueueMessage message) {
         List<RecordHeader> headers = new ArrayList<>(message.getHeadersCount());
         for (io.millrace.v1.RecordHeader header : message.getHeadersList()) {
             headers.add(new RecordHeader(header.getKey(), bytes(header.hasValue(), header.getValue())));
@@ -298,7 +311,12 @@ final class WorkRelay implements QueueDispatch.Session {
                 message.hasValue() ? message.getValue().toByteArray() : null,
                 headers);
         return new Delivery(
-                message.getPartition(), record, message.getAttempt(), message.getFailures(), message.getLastReason());
+                message.getPartition(),
+                record,
+                message.getAttempt(),
+                message.getFailures(),
+                message.getLastReason(),
+                memory.arrived(Delivery.memoryOf(record)));
     }
 
     private static byte @Nullable [] bytes(boolean isPresent, ByteString value) {

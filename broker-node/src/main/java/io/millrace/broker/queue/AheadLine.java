@@ -2,6 +2,7 @@ package io.millrace.broker.queue;
 
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.LeasesAhead;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
@@ -37,6 +38,11 @@ final class AheadLine implements WorkerLine {
     }
 
     @Override
+    public DeliveryWindow window() {
+        return line.window();
+    }
+
+    @Override
     public void deliver(long asOfPing, List<Delivery> deliveries) {
         ahead.arrived(asOfPing, deliveries, thread.nanos());
         send();
@@ -64,6 +70,7 @@ final class AheadLine implements WorkerLine {
     private void releaseOverdue() {
         List<Delivery> overdue = ahead.takeOverdue(thread.nanos());
         if (!overdue.isEmpty()) {
+            overdue.forEach(one -> one.memory().close());
             release.accept(overdue);
         }
     }

@@ -34,7 +34,7 @@ final class KnownRecords {
         this.shardTime = shardTime;
         this.backlog = new Backlog(shardTime::nanosAt);
         shardTime.onSkip(backlog::skip);
-        this.recent = new RecentDeliveries(RECENT_BYTES, queue.readAhead());
+        this.recent = new RecentDeliveries(RECENT_BYTES, queue.cacheMemory());
     }
 
     Backlog backlog() {

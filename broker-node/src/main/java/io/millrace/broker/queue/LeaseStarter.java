@@ -70,7 +70,7 @@ final class LeaseStarter {
                     ofLast = deliveries.computeIfAbsent(last, any -> new ArrayList<>());
                     asOf.putIfAbsent(last, offer.asOfPing());
                 }
-                ofLast.add(delivery(lease, Objects.requireNonNull(offer.record())));
+                ofLast.add(delivery(lease, offer));
             }
         }
         count += deliveries.size();
@@ -88,7 +88,14 @@ final class LeaseStarter {
         }
     }
 
-    private Delivery delivery(Lease lease, LogRecord record) {
-        return new Delivery(partition, record, lease.attempt(), lease.job().failures(), known.reason(record.offset()));
+    private Delivery delivery(Lease lease, Offer offer) {
+        LogRecord record = Objects.requireNonNull(offer.record());
+        return new Delivery(
+                partition,
+                record,
+                lease.attempt(),
+                lease.job().failures(),
+                known.reason(record.offset()),
+                offer.memory());
     }
 }

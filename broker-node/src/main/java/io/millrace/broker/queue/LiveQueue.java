@@ -5,9 +5,11 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.queue.worker.CacheMemory;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
-import io.millrace.broker.queue.worker.ReadAheadBudget;
+import io.millrace.broker.queue.worker.Reservation;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
@@ -26,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -49,8 +50,8 @@ final class LiveQueue {
     private final UUID topic;
     private final Partitions partitions;
     private final CoordinatorThread thread;
-    private final Executor readers;
-    private final ReadAheadBudget readAhead;
+    private final RecordLoader loader;
+    private final CacheMemory cacheMemory;
     private final Runnable onStall;
     private final Runnable onDeath;
     private final Consumer<LiveQueue> onIdle;
@@ -58,6 +59,7 @@ final class LiveQueue {
     private final Map<UUID, Worker> workers = new LinkedHashMap<>();
     private final List<Worker> inTurn = new ArrayList<>();
     private final Map<Integer, PartitionFeed> feeds = new HashMap<>();
+    private final List<Runnable> unusedMemory = new ArrayList<>();
     private QueueEntry entry;
     private int turn;
     private int firstFeed;
@@ -66,7 +68,7 @@ final class LiveQueue {
     private boolean isClosed;
 
     /**
-     * @param readAhead shared by all queues
+     * @param cacheMemory shared by all queues
      * @param onStall called when messages of a partition could have been delivered for 5 s, and none was
      * @param onDeath called when messages may be dead or have expired, and are kept
      * @param onIdle called when the queue has become {@link #isIdle idle} some time after its last worker
@@ -76,8 +78,8 @@ final class LiveQueue {
             QueueEntry entry,
             Partitions partitions,
             CoordinatorThread thread,
-            Executor readers,
-            ReadAheadBudget readAhead,
+            RecordLoader loader,
+            CacheMemory cacheMemory,
             Runnable onStall,
             Runnable onDeath,
             Consumer<LiveQueue> onIdle) {
@@ -85,8 +87,8 @@ final class LiveQueue {
         this.entry = entry;
         this.partitions = partitions;
         this.thread = thread;
-        this.readers = readers;
-        this.readAhead = readAhead;
+        this.loader = loader;
+        this.cacheMemory = cacheMemory;
         this.onStall = onStall;
         this.onDeath = onDeath;
         this.onIdle = onIdle;
@@ -105,8 +107,8 @@ final class LiveQueue {
     }
 
     /** Returns the budget for records that are read before workers have credit for them. */
-    ReadAheadBudget readAhead() {
-        return readAhead;
+    CacheMemory cacheMemory() {
+        return cacheMemory;
     }
 
     QueueEntry.Settings settings() {
@@ -227,16 +229,58 @@ final class LiveQueue {
         return wanting == 0 ? messages : (messages + wanting - 1) / wanting;
     }
 
-    /** Returns the worker that gets the next message: round robin among those with credit. */
+    /** As {@link #wanted}, without the workers that are stuck waiting for memory. */
+    int deliverable() {
+        long now = thread.nanos();
+        long wanted = 0;
+        for (Worker worker : workers.values()) {
+            wanted += worker.memory().isStarved(now) ? 0 : worker.wanted();
+        }
+        return (int) Math.min(Integer.MAX_VALUE, wanted);
+    }
+
+    /** A worker, and the memory for its next message. */
+    record Receiver(Worker worker, Reservation memory) {}
+
+    /**
+     * Returns the worker that gets the next message: round robin among those with credit and memory. Those without memory
+     * request some, and cause a turn when they get it.
+     *
+     * @param bytes the memory of the message
+     * @param ready the number of messages that wait
+     */
     @Nullable
-    Worker next() {
+    Receiver next(int bytes, int ready) {
         for (int i = 0; i < inTurn.size(); i++) {
             turn = (turn + 1) % inTurn.size();
-            if (inTurn.get(turn).wanted() > 0) {
-                return inTurn.get(turn);
+            Worker worker = inTurn.get(turn);
+            if (worker.wanted() > 0) {
+                Reservation memory = worker.memory().take(bytes);
+                if (memory != null) {
+                    return new Receiver(worker, memory);
+                }
+                worker.memory()
+                        .request(bytes, Math.min(ready, worker.wanted()), thread.nanos(), thread::run, this::granted);
             }
         }
         return null;
+    }
+
+    /** Uses the memory that a worker has waited for. Another worker may have taken the message meanwhile. */
+    private void granted(Runnable releaseIfUnused) {
+        turn();
+        if (feeds.values().stream().anyMatch(PartitionFeed::isLeasing)) {
+            unusedMemory.add(releaseIfUnused);
+        } else {
+            releaseIfUnused.run();
+        }
+    }
+
+    /** Releases the memory that workers got during a lease, and that the turn after it has not used. */
+    void releaseUnused() {
+        List<Runnable> releases = List.copyOf(unusedMemory);
+        unusedMemory.clear();
+        releases.forEach(Runnable::run);
     }
 
     /** Runs a turn of each partition, since workers want more messages. */
@@ -331,7 +375,7 @@ final class LiveQueue {
                 isMoved = true;
             }
             if (feed == null && term >= 0 && isTended()) {
-                PartitionFeed fresh = new PartitionFeed(this, Objects.requireNonNull(place), term, thread, readers);
+                PartitionFeed fresh = new PartitionFeed(this, Objects.requireNonNull(place), term, thread, loader);
                 feeds.put(number, fresh);
                 fresh.begin();
                 isMoved = true;
@@ -430,6 +474,7 @@ final class LiveQueue {
         isClosed = true;
         feeds.values().forEach(PartitionFeed::close);
         feeds.clear();
+        workers.values().forEach(worker -> worker.memory().release());
         workers.clear();
         inTurn.clear();
     }

@@ -16,6 +16,7 @@ import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueMark;
 import java.util.HashSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a partition sequentially, and finds which of its records are to be delivered. Runs on the queues' thread.
@@ -114,7 +115,7 @@ final class LogScan {
         tail.begin();
         long from = cursor;
         QueueEntry.Settings settings = queue.settings();
-        log.read(() -> source.next(from, settings), this::found);
+        log.load(memory -> source.next(from, settings, memory), this::found);
     }
 
     private void found(FoundRecords read) {
@@ -124,13 +125,11 @@ final class LogScan {
         known.backlog().wake(now);
         for (int i = 0; i < read.records().size(); i++) {
             LogRecord record = read.records().get(i);
-            byte[] value = record.value();
-            int bytes = value == null ? 0 : value.length;
-            if (found(read, record.offset(), read.terms().get(i), bytes, now)) {
+            if (found(read, record.offset(), read.terms().get(i), record, now)) {
                 known.recent().put(record);
             }
         }
-        read.unreadable().forEach(offset -> found(read, offset, MessageTerms.NONE, 0, now));
+        read.unreadable().forEach(offset -> found(read, offset, MessageTerms.NONE, null, now));
         cursor = read.next();
         if (!isCatchingUp()) {
             metKeys.clear();
@@ -138,8 +137,8 @@ final class LogScan {
         onRead.run();
     }
 
-    /** Handles a record; false: it is settled, or not to be delivered soon. */
-    private boolean found(FoundRecords read, long offset, MessageTerms terms, int bytes, long now) {
+    /** Handles a record, which is null if it cannot be read. False: it is settled, or not to be delivered soon. */
+    private boolean found(FoundRecords read, long offset, MessageTerms terms, @Nullable LogRecord record, long now) {
         if (read.settled().get((int) (offset - read.from()))) {
             return false;
         }
@@ -159,7 +158,9 @@ final class LogScan {
             notes.hole(new Range(offset, offset + 1));
             return false;
         } else {
-            known.backlog().add(offset, terms.facts(), bytes, now);
+            byte[] value = record == null ? null : record.value();
+            JobSelector.measure(
+                    known.backlog().add(offset, terms.facts(), value == null ? 0 : value.length, now), record);
         }
         return true;
     }

@@ -4,6 +4,7 @@ import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.source.DelayedRecords;
 import io.millrace.broker.queue.source.FeedLog;
+import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.source.ShardTime;
@@ -29,7 +30,6 @@ import io.millrace.replication.state.queue.QueueResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -92,14 +92,14 @@ public final class PartitionFeed {
 
     private long wakeNanos = Leases.NEVER;
 
-    PartitionFeed(LiveQueue queue, Place place, long term, CoordinatorThread thread, Executor readers) {
+    PartitionFeed(LiveQueue queue, Place place, long term, CoordinatorThread thread, RecordLoader loader) {
         this.queue = queue;
         this.place = place;
         this.term = term;
         this.isStrict = StrictQueues.areOn(place.topic());
         this.thread = thread;
         RecordSource source = new RecordSource(place, queue.id());
-        this.log = new FeedLog(place, queue.id(), thread, readers, this::restart);
+        this.log = new FeedLog(place, queue.id(), thread, loader, this::restart);
         this.shardTime = new ShardTime(thread::nanos);
         this.rows = new RowWatch(place, queue.id(), log);
         this.known = new KnownRecords(queue, shardTime);
@@ -108,7 +108,7 @@ public final class PartitionFeed {
         this.later = new DelayedRecords(place, queue.id(), log, this::turn);
         this.writes = new LeaseWrites(log, shardTime, known, later);
         this.scan = new LogScan(queue, log, source, shardTime, rows, known, writes, this::turn);
-        this.offering = new JobSelector(queue, known, log, source);
+        this.offering = new JobSelector(queue, known, log, source, this::turn);
         this.delivering = new LeaseStarter(queue, place.id().number(), known, later);
         this.ends = new LeaseEnds(
                 queue,
@@ -304,12 +304,16 @@ public final class PartitionFeed {
     // ---- delivery
 
     private void handOut(long now) {
-        List<Job> jobs = offering.choose(now);
-        if (!jobs.isEmpty()) {
+        List<Offer> chosen = offering.choose(now);
+        if (!chosen.isEmpty()) {
             isLeasing = true;
             QueueOrders chosenUnder = rows.orders();
-            offering.offer(jobs, offers -> lease(offers, chosenUnder));
+            offering.load(chosen, offers -> lease(offers, chosenUnder));
         }
+    }
+
+    boolean isLeasing() {
+        return isLeasing;
     }
 
     private void lease(List<Offer> offers, QueueOrders chosenUnder) {
@@ -320,9 +324,12 @@ public final class PartitionFeed {
         if (leased.purgedMicros() != chosenUnder.purgedMicros()) {
             // Some of the records were purged after they were chosen, whether this feed has read the purge or not. Read
             // the rows to find out which.
+            offers.forEach(Offer::takeBack);
+            List<Job> jobs = offers.stream().map(Offer::job).toList();
             rows.tell(now -> {
-                takeBack(offers);
+                putBack(jobs, 0);
                 ordered(now);
+                queue.releaseUnused();
             });
             return;
         }
@@ -332,18 +339,19 @@ public final class PartitionFeed {
             ends.write(undelivered);
         }
         turn();
+        queue.releaseUnused();
     }
 
     private void notLeased(List<Offer> offers) {
-        takeBack(offers);
+        offers.forEach(Offer::takeBack);
+        putBack(offers.stream().map(Offer::job).toList(), PAUSE_NANOS);
         turn();
+        queue.releaseUnused();
     }
 
-    private void takeBack(List<Offer> offers) {
-        for (Offer offer : offers) {
-            offer.takeBack();
-            backlog.back(offer.job(), offer.job().attempt(), offer.job().failures(), thread.nanos() + PAUSE_NANOS);
-        }
+    private void putBack(List<Job> jobs, long pauseNanos) {
+        long due = thread.nanos() + pauseNanos;
+        jobs.forEach(job -> backlog.back(job, job.attempt(), job.failures(), due));
         isLeasing = false;
     }
 
@@ -393,7 +401,7 @@ public final class PartitionFeed {
         boolean couldServe = isLive
                 && !log.isClosed()
                 && !queue.settings().paused()
-                && queue.wanted() > 0
+                && queue.deliverable() > 0
                 && backlog.ready(thread.nanos()) > 0;
         return watchdog.isStalled(couldServe, delivering.count(), thread.machineNanos());
     }
@@ -419,7 +427,7 @@ public final class PartitionFeed {
             return QueueReason.BEGINNING;
         }
         if (backlog.ready(now) > 0) {
-            return queue.wanted() == 0 ? QueueReason.WORKERS_BUSY : QueueReason.BEING_DELIVERED;
+            return queue.deliverable() == 0 ? QueueReason.WORKERS_BUSY : QueueReason.BEING_DELIVERED;
         }
         if (hasUnread() && backlog.size() < MOST_KNOWN) {
             return QueueReason.BEING_DELIVERED;
@@ -479,6 +487,8 @@ public final class PartitionFeed {
 
     void close() {
         log.close();
+        offering.close();
+        queue.releaseUnused();
         known.recent().clear();
         if (watch != null) {
             watch.close();

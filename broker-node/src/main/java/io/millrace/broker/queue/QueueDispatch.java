@@ -14,8 +14,9 @@ import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
+import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.queue.worker.CacheMemory;
 import io.millrace.broker.queue.worker.QueueReason;
-import io.millrace.broker.queue.worker.ReadAheadBudget;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
@@ -31,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
@@ -47,12 +47,9 @@ public final class QueueDispatch {
     /** How long a worker keeps its leases after its stream broke. */
     public static final Duration GRACE = Duration.ofNanos(LiveQueue.GRACE_NANOS);
 
-    /** All queues together read ahead up to this part of the heap. */
-    private static final int READ_AHEAD_PART = 8;
-
     private final Partitions partitions;
     private final CoordinatorThread thread;
-    private final Executor readers;
+    private final RecordLoader loader;
     private final AtomicBoolean isFollowing = new AtomicBoolean();
     private final LongAdder stalls = new LongAdder();
     private volatile QueueListener listener = QueueListener.NONE;
@@ -65,21 +62,24 @@ public final class QueueDispatch {
     private final SelectedTopics limited =
             new SelectedTopics(topic -> topic.queues().values().stream().anyMatch(QueueDispatch::isLimited));
 
-    private final ReadAheadBudget readAhead =
-            new ReadAheadBudget(Runtime.getRuntime().maxMemory() / READ_AHEAD_PART);
-
+    private final CacheMemory cacheMemory;
     private TopicSet seen = TopicSet.EMPTY;
     private List<Leader> leaders = List.of();
 
     /**
      * @param executor has one thread, and runs by {@code time}
-     * @param readers runs reads of the log
+     * @param loader runs reads of the log
      */
     public QueueDispatch(
-            Partitions partitions, ScheduledExecutorService executor, Executor readers, Time time, LongSupplier nanos) {
+            Partitions partitions,
+            ScheduledExecutorService executor,
+            RecordLoader loader,
+            Time time,
+            LongSupplier nanos) {
         this.partitions = partitions;
         this.thread = new CoordinatorThread(executor, time, nanos);
-        this.readers = readers;
+        this.loader = loader;
+        this.cacheMemory = new CacheMemory(loader.admission());
     }
 
     /** Sets the receiver of the queues' events. */
@@ -145,8 +145,8 @@ public final class QueueDispatch {
                 entry,
                 partitions,
                 thread,
-                readers,
-                readAhead,
+                loader,
+                cacheMemory,
                 stalls::increment,
                 () -> listener.died(topic.namespace().qualify(entry.name())),
                 this::forget);

@@ -51,7 +51,7 @@ record QueueLimitEnforcer(
         long surplus = waiting - limits.length(status.records(), status.bytes());
         long surplusBytes = 0;
         if (StrictQueues.areOn(place.topic())) {
-            int wanted = queue.wanted();
+            int wanted = queue.deliverable();
             surplus = limits.maxMessages() == 0 ? 0 : waiting - wanted - limits.maxMessages();
             surplusBytes = limits.maxBytes() == 0 || wanted > 0 ? 0 : backlog.untouchedBytes() - limits.maxBytes();
         }

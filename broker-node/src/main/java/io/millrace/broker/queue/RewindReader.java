@@ -69,7 +69,7 @@ final class RewindReader {
         isBusy = true;
         Range open = left;
         QueueEntry.Settings settings = queue.settings();
-        log.read(() -> source.read(open.from(), settings), read -> write(open, read));
+        log.load(memory -> source.read(open.from(), settings, memory), read -> write(open, read));
     }
 
     private void write(Range open, FoundRecords read) {

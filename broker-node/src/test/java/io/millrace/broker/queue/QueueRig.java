@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -17,8 +18,11 @@ import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
@@ -90,6 +94,9 @@ final class QueueRig implements AutoCloseable {
     /** By which writes are given up: it runs as the machine's, and may be turned on. */
     private final AtomicLong skippedNanos = new AtomicLong();
 
+    /** Has 4 MiB for reads, and 4 MiB for deliveries. */
+    final Admission admission = new Admission(8 << 20, 8 << 20, Duration.ofSeconds(30));
+
     final QueueDispatch dispatch;
 
     QueueRig(Path directory, int partitions, QueueEntry.Settings settings) {
@@ -115,7 +122,7 @@ final class QueueRig implements AutoCloseable {
         write(new ShardCommand.OnQueue(TOPIC, ShardCommand.OnQueue.ALL, queue, new QueueChange.Attach(true)));
         ClusterImage image = image(partitions, settings);
         Partitions known = new Partitions(() -> image, id -> shard, Routes.alone(1, id -> shard.leadership()));
-        dispatch = new QueueDispatch(known, thread, readers, Time.system(), this::nanos);
+        dispatch = new QueueDispatch(known, thread, new RecordLoader(admission, readers), Time.system(), this::nanos);
     }
 
     private ClusterImage image(int partitions, QueueEntry.Settings settings) {
@@ -182,6 +189,16 @@ final class QueueRig implements AutoCloseable {
                 nanos() + TimeUnit.SECONDS.toNanos(60));
     }
 
+    /** Appends one batch of records with values of a size. */
+    void append(int partition, int records, int valueBytes, Compression compression) {
+        BatchBuilder builder = new BatchBuilder(100);
+        for (int i = 0; i < records; i++) {
+            builder.append(1_000, null, new byte[valueBytes], List.of());
+        }
+        join(shard.append(
+                new PartitionId(TOPIC, partition), builder.build(compression), nanos() + TimeUnit.SECONDS.toNanos(60)));
+    }
+
     /** Gives up what waits in a partition. */
     CompletableFuture<?> purging(int partition) {
         return shard.execute(
@@ -226,13 +243,25 @@ final class QueueRig implements AutoCloseable {
         private final BlockingQueue<Delivery> got = new LinkedBlockingQueue<>();
         private final QueueDispatch.Session session;
 
+        private final SendWindow window = new SendWindow(admission, Caller.BROKER, why -> {});
+
         private Hands(WorkerOptions options) {
             session = dispatch.join(Caller.BROKER, "q", UUID.randomUUID(), options, this);
         }
 
         Hands credit(int messages) {
-            session.credit(messages, 1 << 20);
+            session.credit(messages, 64 << 20);
             return this;
+        }
+
+        /** Returns the number of deliveries that the worker has not read. */
+        int unread() {
+            return got.size();
+        }
+
+        @Override
+        public DeliveryWindow window() {
+            return window;
         }
 
         Delivery next() throws InterruptedException {
@@ -240,6 +269,7 @@ final class QueueRig implements AutoCloseable {
             if (next == null) {
                 throw new AssertionError("nothing is delivered: " + explain());
             }
+            next.memory().close();
             return next;
         }
 
@@ -262,6 +292,7 @@ final class QueueRig implements AutoCloseable {
 
         void leave() {
             session.left();
+            window.close();
         }
 
         @Override

@@ -9,6 +9,8 @@ import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.produce.PlainRecords.Placed;
 import io.millrace.broker.produce.PlainRecords.Plain;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.broker.queue.source.Loaded;
+import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -42,11 +44,12 @@ import org.slf4j.LoggerFactory;
 public final class DeadLetters {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetters.class);
 
-    /** Maximum number of dead messages whose records are in memory together. */
+    /** Maximum number of dead messages that are copied together. Their read limits their size. */
     private static final int AT_ONCE = 50;
 
     private final QueueAdmin admin;
     private final Partitions partitions;
+    private final RecordLoader loader;
     private final PlainRecords publisher;
     private final LongSupplier nanos;
 
@@ -60,9 +63,11 @@ public final class DeadLetters {
 
     private record Source(UUID queue, int partition) {}
 
-    public DeadLetters(QueueAdmin admin, Partitions partitions, PlainRecords publisher, LongSupplier nanos) {
+    public DeadLetters(
+            QueueAdmin admin, Partitions partitions, RecordLoader loader, PlainRecords publisher, LongSupplier nanos) {
         this.admin = admin;
         this.partitions = partitions;
+        this.loader = loader;
         this.publisher = publisher;
         this.nanos = nanos;
     }
@@ -147,7 +152,15 @@ public final class DeadLetters {
             List<QueueRecord> open = dead.stream()
                     .filter(one -> !copiedBefore.contains(one.offset()))
                     .toList();
-            List<Long> copied = publish(known, number, open, source, to, target, deadlineNanos);
+            TreeSet<Long> offsets =
+                    open.stream().map(QueueRecord::offset).collect(Collectors.toCollection(TreeSet::new));
+            // The grant is not held during the publish, which may wait for a full disk. Only one copy runs at a time.
+            RecordSource.Selected found;
+            try (Loaded<RecordSource.Selected> loaded = loader.await(
+                    source.place().resource(), memory -> source.get(offsets, memory), deadlineNanos, nanos)) {
+                found = loaded.value();
+            }
+            List<Long> copied = publish(known, number, open, found.records(), to, target, deadlineNanos);
             if (!copied.isEmpty()) {
                 var unused = admin.execute(
                         shard.id(),
@@ -156,7 +169,12 @@ public final class DeadLetters {
                         deadlineNanos);
                 copiedBefore.addAll(copied);
             }
-            dead = shard.queues().dead(id, queue, dead.get(dead.size() - 1).offset() + 1, AT_ONCE);
+            dead = shard.queues()
+                    .dead(
+                            id,
+                            queue,
+                            Math.min(found.end(), dead.get(dead.size() - 1).offset() + 1),
+                            AT_ONCE);
         }
         copiedBefore.retainAll(seen); // the rows of the others are deleted
     }
@@ -166,12 +184,10 @@ public final class DeadLetters {
             Named known,
             int number,
             List<QueueRecord> dead,
-            RecordSource source,
+            Map<Long, LogRecord> records,
             Topic to,
             int target,
             long deadlineNanos) {
-        Map<Long, LogRecord> records =
-                source.get(dead.stream().map(QueueRecord::offset).collect(Collectors.toCollection(TreeSet::new)));
         List<Long> offsets = new ArrayList<>();
         List<Plain> letters = new ArrayList<>();
         for (QueueRecord one : dead) {

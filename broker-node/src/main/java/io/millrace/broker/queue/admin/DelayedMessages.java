@@ -6,7 +6,9 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.broker.queue.source.Loaded;
 import io.millrace.broker.queue.source.MessageTerms;
+import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -26,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Reschedules or cancels delayed messages on request of an operator. Thread safe; calls block for up to their deadline.
  */
-public record DelayedMessages(QueueAdmin admin) {
+public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
 
     /** Delivers a message after a delay from now, in place of its time. Faults: INVALID_REQUEST if it is too late. */
     public void postpone(
@@ -53,12 +55,18 @@ public record DelayedMessages(QueueAdmin admin) {
         PartitionId id = new PartitionId(known.topic().id(), partition);
         RecordSource source = new RecordSource(
                 new Partitions.Place(known.topic(), id, shard), known.queue().id());
-        LogRecord record = source.get(new TreeSet<>(Set.of(offset))).get(offset);
-        if (record == null) {
-            throw refused(queue, "There is no message at " + offset + " of partition " + partition + ".");
+        MessageTerms terms;
+        try (Loaded<RecordSource.Selected> loaded = loader.await(
+                source.place().resource(),
+                memory -> source.get(new TreeSet<>(Set.of(offset)), memory),
+                deadlineNanos,
+                admin.nanos())) {
+            LogRecord record = loaded.value().records().get(offset);
+            if (record == null) {
+                throw refused(queue, "There is no message at " + offset + " of partition " + partition + ".");
+            }
+            terms = source.terms(List.of(record), known.queue().settings()).get(0);
         }
-        MessageTerms terms =
-                source.terms(List.of(record), known.queue().settings()).get(0);
         if (terms.dueMicros() == 0) {
             throw refused(queue, "The message at " + offset + " was not published for later.");
         }

@@ -14,11 +14,9 @@ import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.QueueDispatch;
-import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.record.LogRecord;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
@@ -26,17 +24,13 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueMark;
-import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,10 +68,6 @@ public record QueueAdmin(
      * @param leader -1: unknown
      */
     public record Standing(int partition, @Nullable Fault fault, int leader, QueueMark mark, long logEnd) {}
-
-    /** @param record null: it was not requested, or cannot be read */
-    public record Browsed(
-            int partition, QueueRecord state, @Nullable LogRecord record) {}
 
     public Named create(
             Caller caller, String name, String topicName, boolean fromStart, Settings settings, long deadlineNanos) {
@@ -331,38 +321,6 @@ public record QueueAdmin(
                     .asException();
         }
         return shard;
-    }
-
-    /**
-     * Returns records that were returned to the queue, in offset order.
-     *
-     * @param isDead true: dead messages; false: those that are still to be delivered or settled
-     */
-    public List<Browsed> browse(
-            Caller caller,
-            String name,
-            int partition,
-            boolean isDead,
-            long fromOffset,
-            int limit,
-            boolean withRecords) {
-        if (withRecords) {
-            caller.require(Operation.READ, Resource.queue(name));
-        }
-        Named known = get(caller, name);
-        Shard shard = replica(known, partition);
-        PartitionId id = new PartitionId(known.topic().id(), partition);
-        UUID queue = known.queue().id();
-        List<QueueRecord> found = isDead
-                ? shard.queues().dead(id, queue, fromOffset, limit)
-                : shard.queues().goingOn(id, queue, fromOffset, limit);
-        Map<Long, LogRecord> records = withRecords
-                ? new RecordSource(new Partitions.Place(known.topic(), id, shard), queue)
-                        .get(found.stream().map(QueueRecord::offset).collect(Collectors.toCollection(TreeSet::new)))
-                : Map.of();
-        return found.stream()
-                .map(one -> new Browsed(partition, one.dated(shard::date), records.get(one.offset())))
-                .toList();
     }
 
     private static void throwIf(@Nullable Fault fault) {

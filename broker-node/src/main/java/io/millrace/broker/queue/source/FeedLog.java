@@ -12,9 +12,9 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
 import java.util.UUID;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,16 +30,16 @@ public final class FeedLog {
     private final Place place;
     private final UUID queue;
     private final CoordinatorThread thread;
-    private final Executor readers;
+    private final RecordLoader loader;
     private final Consumer<String> lost;
     private boolean isClosed;
 
     /** @param lost called with the reason when the feed's state of the queue may be wrong */
-    public FeedLog(Place place, UUID queue, CoordinatorThread thread, Executor readers, Consumer<String> lost) {
+    public FeedLog(Place place, UUID queue, CoordinatorThread thread, RecordLoader loader, Consumer<String> lost) {
         this.place = place;
         this.queue = queue;
         this.thread = thread;
-        this.readers = readers;
+        this.loader = loader;
         this.lost = lost;
     }
 
@@ -86,9 +86,25 @@ public final class FeedLog {
                 "The partition has a new leader, which looks at the queue. Try again.");
     }
 
-    /** Reads on another thread, and calls {@code then} on the queues' thread. */
+    /** Reads records on another thread, and calls {@code then} on the queues' thread. Their memory is released after it. */
+    public <T> void load(Function<ReadMemory, T> what, Consumer<T> then) {
+        var unused = loader.load(place.resource(), what)
+                .whenComplete((loaded, failure) -> thread.run(() -> {
+                    if (failure != null) {
+                        lost.accept(String.valueOf(failure.getMessage()));
+                        return;
+                    }
+                    try (loaded) {
+                        if (!isClosed) {
+                            whole(() -> then.accept(loaded.value()));
+                        }
+                    }
+                }));
+    }
+
+    /** Reads rows on another thread, and calls {@code then} on the queues' thread. */
     public <T> void read(Supplier<T> what, Consumer<T> then) {
-        readers.execute(() -> {
+        loader.readers().execute(() -> {
             T found;
             try {
                 found = what.get();

@@ -3,17 +3,7 @@ package io.millrace.broker.queue.source;
 import com.google.common.base.Suppliers;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.Partitions.Place;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
-import io.millrace.record.BatchReader;
-import io.millrace.record.Batches;
-import io.millrace.record.DecodeLimits;
-import io.millrace.record.InvalidBatchException;
 import io.millrace.record.LogRecord;
-import io.millrace.replication.ReadBatches;
-import io.millrace.replication.state.queue.QueueChange.Range;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -21,19 +11,24 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.UUID;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Reads records of a partition for a queue. Blocks on the disk, so it is called on the reader threads. Stateless. */
+/**
+ * Reads records of a partition for a queue. Each read is bounded in bytes, and runs in {@link RecordLoader}, since it
+ * blocks on the disk. Stateless.
+ */
 public record RecordSource(Place place, UUID queue) {
-    private static final Logger LOG = LoggerFactory.getLogger(RecordSource.class);
-    private static final int READ_BYTES = 512 << 10;
+    /**
+     * Records by their offsets, without those that are deleted or damaged.
+     *
+     * @param end requested offsets from here on were left for another read; above the lowest one
+     */
+    public record Selected(Map<Long, LogRecord> records, long end) {}
 
     /** Reads the next unsettled records from an offset on, and which offsets among them are settled. */
-    public FoundRecords next(long after, QueueEntry.Settings settings) {
+    public FoundRecords next(long after, QueueEntry.Settings settings, ReadMemory memory) {
         // There may be many settled records: a purge settles all that waited.
         long from = place.shard().queues().firstUnsettled(place.id(), queue, after);
-        FoundRecords read = read(from, settings);
+        FoundRecords read = read(from, settings, memory);
         BitSet settled = read.next() == from
                 ? read.settled()
                 : place.shard().queues().settled(place.id(), queue, from, read.next());
@@ -49,84 +44,18 @@ public record RecordSource(Place place, UUID queue) {
     }
 
     /** Reads the next records from an offset on, without checking which are settled. */
-    public FoundRecords read(long from, QueueEntry.Settings settings) {
-        List<LogRecord> records = new ArrayList<>();
-        List<Range> holes = new ArrayList<>();
-        List<Long> unreadable = new ArrayList<>();
-        long next = from;
-        boolean isLast = false;
-        try {
-            ReadBatches read = place.shard().read(place.id(), from, READ_BYTES);
-            for (Batches.Batch batch : new Batches(read.batches())) {
-                next = take(read, batch, next, records, holes, unreadable);
-            }
-            if (read.nextOffset() > next) {
-                holes.add(new Range(next, read.nextOffset()));
-                next = read.nextOffset();
-            }
-            isLast = next >= read.status().logEnd();
-        } catch (FaultException e) {
-            next = skipped(e, from, holes, unreadable);
-        }
+    public FoundRecords read(long from, QueueEntry.Settings settings, ReadMemory memory) {
+        RecordReading read = new RecordReading(place, memory, any -> true);
+        read.step(from);
         return new FoundRecords(
-                from, next, isLast || next == from, records, terms(records, settings), holes, unreadable, new BitSet());
-    }
-
-    private long take(
-            ReadBatches read,
-            Batches.Batch batch,
-            long from,
-            List<LogRecord> records,
-            List<Range> holes,
-            List<Long> unreadable) {
-        long end = batch.header().lastOffset() + 1;
-        long next = from;
-        try {
-            List<LogRecord> all = batch.header().isControl()
-                    ? List.of()
-                    : BatchReader.readAll(read.batches(), batch.position(), DecodeLimits.DEFAULT);
-            for (LogRecord record : all) {
-                if (record.offset() >= next) {
-                    if (record.offset() > next) {
-                        holes.add(new Range(next, record.offset()));
-                    }
-                    records.add(record);
-                    next = record.offset() + 1;
-                }
-            }
-        } catch (InvalidBatchException e) {
-            LOG.warn("{}: the batch at {} cannot be unpacked: {}", place.resource(), from, e.getMessage());
-            for (; next < end; next++) {
-                unreadable.add(next);
-            }
-        }
-        if (next < end) {
-            holes.add(new Range(next, end));
-        }
-        return Math.max(next, end);
-    }
-
-    /** Returns the offset at which reading continues after deleted or damaged records. */
-    private long skipped(FaultException e, long from, List<Range> holes, List<Long> unreadable) {
-        Fault fault = e.fault();
-        if (fault.code() == ErrorCode.OFFSET_OUT_OF_RANGE
-                && fault.detail() instanceof Fault.OffsetRange range
-                && range.logStart() > from) {
-            LOG.warn(
-                    "{}: records from {} to {} have expired, and are lost to a queue that had not done them all",
-                    place.resource(),
-                    from,
-                    range.logStart());
-            holes.add(new Range(from, range.logStart()));
-            return range.logStart();
-        }
-        if (fault.detail() instanceof Fault.CorruptRange range && range.to() > from) {
-            for (long offset = from; offset < range.to(); offset++) {
-                unreadable.add(offset);
-            }
-            return range.to();
-        }
-        throw e;
+                from,
+                read.next(),
+                read.isLast(),
+                read.records,
+                terms(read.records, settings),
+                read.holes,
+                read.unreadable,
+                new BitSet());
     }
 
     /** Returns the conditions of records, which are in offset order. */
@@ -146,19 +75,16 @@ public record RecordSource(Place place, UUID queue) {
                 .toList();
     }
 
-    /** Returns records by their offsets, without those that are deleted or damaged. */
-    public Map<Long, LogRecord> get(NavigableSet<Long> offsets) {
-        Map<Long, LogRecord> found = new HashMap<>();
+    /** Reads the records at some offsets, the lowest first, as far as the memory of one read allows. */
+    public Selected get(NavigableSet<Long> offsets, ReadMemory memory) {
+        RecordReading read = new RecordReading(place, memory, offsets::contains);
         Long wanted = offsets.isEmpty() ? null : offsets.first();
-        while (wanted != null) {
-            FoundRecords read = read(wanted, QueueEntry.Settings.DEFAULT);
-            for (LogRecord record : read.records()) {
-                if (offsets.contains(record.offset())) {
-                    found.put(record.offset(), record);
-                }
-            }
-            wanted = read.next() > wanted ? offsets.ceiling(read.next()) : offsets.higher(wanted);
+        while (wanted != null && !read.isFull()) {
+            read.step(wanted);
+            wanted = read.next() > wanted || read.isFull() ? offsets.ceiling(read.next()) : offsets.higher(wanted);
         }
-        return found;
+        Map<Long, LogRecord> found = new HashMap<>();
+        read.records.forEach(record -> found.put(record.offset(), record));
+        return new Selected(found, wanted == null ? Long.MAX_VALUE : wanted);
     }
 }

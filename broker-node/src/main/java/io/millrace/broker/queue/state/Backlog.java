@@ -266,6 +266,12 @@ public final class Backlog {
         return null;
     }
 
+    /** Reverts a {@link #take}: the record is ready again, at its place. */
+    public void untake(Job job) {
+        taken = Math.floorMod(taken - 1, OLDEST_EACH);
+        back(job, job.attempt(), job.failures(), lastNanos - skippedNanos);
+    }
+
     /** Counts a record that does not wait for its first delivery any more. */
     private void touched(Job job) {
         if (job.attempt() == 0) {

@@ -10,6 +10,8 @@ public final class Job {
     private final @Nullable Lane lane;
     private final long expiresNanos;
     private final int bytes;
+    private int wireBytes;
+    private int memoryBytes = -1;
     private int attempt;
     private int failures;
     private long dueNanos;
@@ -45,6 +47,28 @@ public final class Job {
 
     public RecordFacts facts() {
         return facts;
+    }
+
+    /** Whether the size of the record is known. It is not for a record of which only the row was read. */
+    public boolean isMeasured() {
+        return memoryBytes >= 0;
+    }
+
+    /**
+     * @param wire the size that counts against a worker's credit
+     * @param memory the size of the loaded record
+     */
+    public void measured(int wire, int memory) {
+        wireBytes = wire;
+        memoryBytes = memory;
+    }
+
+    public int wireBytes() {
+        return wireBytes;
+    }
+
+    public int memoryBytes() {
+        return memoryBytes;
     }
 
     int priority() {

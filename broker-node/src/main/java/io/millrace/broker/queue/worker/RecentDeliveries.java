@@ -11,37 +11,37 @@ import org.jspecify.annotations.Nullable;
  * queues. Used by one thread.
  */
 public final class RecentDeliveries {
-    /** Estimated memory of an empty record. */
-    private static final long OVERHEAD = 100;
-
     private final long maxBytes;
-    private final ReadAheadBudget budget;
+    private final CacheMemory budget;
     private final Map<Long, LogRecord> records = new LinkedHashMap<>();
     private long bytes;
 
-    public RecentDeliveries(long maxBytes, ReadAheadBudget budget) {
-        this.maxBytes = maxBytes;
+    public RecentDeliveries(long maxBytes, CacheMemory budget) {
+        this.maxBytes = Math.min(maxBytes, budget.maxBytes());
         this.budget = budget;
     }
 
     /**
-     * Adds a record. If there is no room, the oldest half is dropped, and read again when it is needed. If other queues
-     * have used up the budget, the record itself is not kept.
+     * Adds a record. If there is no room, the oldest half is dropped, and read again when it is needed. The record itself is
+     * not kept if it is large, or if memory is short.
      */
     public void put(LogRecord record) {
         take(record.offset());
         long size = sizeOf(record);
+        if (size > maxBytes / 2) {
+            return;
+        }
         if (bytes + size > maxBytes) {
             trim(maxBytes / 2);
         }
-        if (budget.take(size)) {
+        if (budget.take(this, size)) {
             records.put(record.offset(), record);
             bytes += size;
         }
     }
 
     private static long sizeOf(LogRecord record) {
-        return OVERHEAD + Delivery.sizeOf(record);
+        return Delivery.memoryOf(record);
     }
 
     @Nullable
@@ -56,6 +56,7 @@ public final class RecentDeliveries {
     /** Drops all records. */
     public void clear() {
         trim(0);
+        budget.cleared(this);
     }
 
     private void trim(long most) {

@@ -13,6 +13,7 @@ public final class Worker {
     private final UUID session;
     private final AckRate ackRate = new AckRate();
     private WorkerLine line;
+    private WorkerMemory memory;
     private long messages;
     private long bytes;
     private long lastPing;
@@ -30,6 +31,7 @@ public final class Worker {
     public Worker(UUID session, WorkerLine line) {
         this.session = session;
         this.line = line;
+        this.memory = new WorkerMemory(line.window());
     }
 
     public UUID session() {
@@ -40,12 +42,17 @@ public final class Worker {
         return line;
     }
 
+    public WorkerMemory memory() {
+        return memory;
+    }
+
     /** Handles a reconnect of the worker, which keeps its leases. */
     public void connected(WorkerLine newLine) {
         line = newLine;
         isConnected = true;
         isStopped = false;
         voidCredit();
+        memory = new WorkerMemory(newLine.window());
         lastPing = 0;
     }
 
@@ -53,6 +60,7 @@ public final class Worker {
         messages = 0;
         bytes = 0;
         period++;
+        memory.release();
     }
 
     /**
@@ -67,6 +75,7 @@ public final class Worker {
         isConnected = false;
         lostNanos = nowNanos;
         messages = 0;
+        memory.release();
     }
 
     public boolean isConnected() {
@@ -131,8 +140,11 @@ public final class Worker {
 
     public void deliver(long asOfPing, List<Delivery> deliveries) {
         if (isConnected) {
+            deliveries.forEach(one -> one.memory().awaitClient());
             // Each stream counts pings from the start, so a ping of an earlier stream says nothing about this one.
             line.deliver(Math.min(asOfPing, lastPing), deliveries);
+        } else {
+            deliveries.forEach(one -> one.memory().close());
         }
         arrived(deliveries.size());
     }

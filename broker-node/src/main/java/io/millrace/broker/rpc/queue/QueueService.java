@@ -18,11 +18,12 @@ import io.millrace.broker.queue.admin.DeadMessages;
 import io.millrace.broker.queue.admin.DelayedMessages;
 import io.millrace.broker.queue.admin.ParkedKeys;
 import io.millrace.broker.queue.admin.QueueAdmin;
-import io.millrace.broker.queue.admin.QueueAdmin.Browsed;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.admin.QueueAdmin.Standing;
+import io.millrace.broker.queue.admin.QueueBrowser;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueHistory;
+import io.millrace.broker.queue.source.Loaded;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.ClientStream;
@@ -220,27 +221,33 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void browseQueue(BrowseQueueRequest request, StreamObserver<BrowseQueueResponse> responses) {
-        Unary.answer(responses, errors, () -> {
+        Unary.answerLater(responses, errors, () -> {
             int limit = request.getLimit() == 0 ? USUAL_PAGE : request.getLimit();
             if (limit < 1 || limit > LARGEST_PAGE || request.getFromOffset() < 0) {
                 throw Errors.invalid("queue/" + request.getQueue(), "The limit is 1 to 1,000, the offset not negative.")
                         .asException();
             }
-            List<Browsed> found = admin().browse(
+            return queues.browser()
+                    .browse(
                             Callers.current(),
                             request.getQueue(),
                             request.getPartition(),
                             request.getDead(),
                             request.getFromOffset(),
                             limit,
-                            request.getWithContent());
-            BrowseQueueResponse.Builder response = BrowseQueueResponse.newBuilder();
-            found.forEach(one -> response.addMessages(QueueWire.browsed(one)));
-            if (found.size() == limit) {
-                response.setNextOffset(found.get(limit - 1).state().offset() + 1);
-            }
-            return response.build();
+                            request.getWithContent())
+                    .thenApply(QueueService::page);
         });
+    }
+
+    /** The response is serialized by the same thread, and counted by the server from then on. */
+    private static BrowseQueueResponse page(Loaded<QueueBrowser.Page> loaded) {
+        try (loaded) {
+            BrowseQueueResponse.Builder response = BrowseQueueResponse.newBuilder();
+            loaded.value().messages().forEach(one -> response.addMessages(QueueWire.browsed(one)));
+            loaded.value().next().ifPresent(response::setNextOffset);
+            return response.build();
+        }
     }
 
     @Override
@@ -383,7 +390,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     }
 
     private void postpone(PostponeMessageRequest request) {
-        DelayedMessages delayed = new DelayedMessages(admin());
+        DelayedMessages delayed = new DelayedMessages(admin(), queues.loader());
         String queue = request.getQueue();
         boolean isMoved = request.getToCase() == PostponeMessageRequest.ToCase.DELAY_MILLIS;
         if (request.getOffset() < 0
@@ -440,10 +447,12 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     public StreamObserver<WorkRequest> work(StreamObserver<WorkResponse> responses) {
         var call = (ServerCallStreamObserver<WorkResponse>) responses;
         OptionalInt broker = ForwardMark.brokerOfCurrentCall();
-        ClientStream<WorkRequest, WorkResponse> stream =
-                forwarding != null && broker.isPresent() && !forwarding.isSelf(broker.getAsInt())
-                        ? new ForwardedWork(forwarding.home(), broker.getAsInt(), errors, gate, call)
-                        : new WorkStream(queues, new QueueLeaders(partitions), errors, gate, random, call);
+        ClientStream<WorkRequest, WorkResponse> stream = forwarding != null
+                        && broker.isPresent()
+                        && !forwarding.isSelf(broker.getAsInt())
+                ? new ForwardedWork(
+                        forwarding.home(), broker.getAsInt(), queues.loader().admission(), errors, gate, call)
+                : new WorkStream(queues, new QueueLeaders(partitions), errors, gate, random, call);
         stream.begin();
         return stream;
     }

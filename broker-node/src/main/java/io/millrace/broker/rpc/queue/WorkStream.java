@@ -2,20 +2,19 @@ package io.millrace.broker.rpc.queue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerLine;
 import io.millrace.broker.queue.worker.WorkerOptions;
-import io.millrace.broker.rpc.call.Callers;
-import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.error.Fault;
@@ -33,13 +32,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stream of one worker. Messages from the worker arrive on the connection's thread; messages to it come from
- * the queues' thread. The worker's credit limits deliveries. The number of unanswered settlements is limited too: at
- * the limit no further requests are read. The lock guards the response observer.
+ * the queues' thread. The worker's credit and its window limit deliveries. Unanswered settlements and unread replies are
+ * limited too: at a limit no further requests are read. The lock guards the response observer.
  */
-final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implements WorkerLine {
-    private final Caller caller = Callers.current();
+final class WorkStream extends DeliveryStream implements WorkerLine {
     private static final int MOST_SETTLEMENTS = 1_000;
     private static final int MOST_UNANSWERED = 32;
+    private static final int MAX_OPEN_SETTLEMENTS = 2 * MOST_SETTLEMENTS;
+    private static final int MAX_UNREAD_REPLY_BYTES = 64 << 10;
 
     private final QueueCore queues;
     private final QueueLeaders leaders;
@@ -51,9 +51,22 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
     private volatile @Nullable String queue;
     private volatile UUID id = new UUID(0, 0);
     private volatile boolean isBound;
+    private volatile DeliveryWindow window = DeliveryWindow.UNLIMITED;
 
     @GuardedBy("lock")
     private int unanswered;
+
+    /** The number of settlements in the unanswered requests. */
+    @GuardedBy("lock")
+    private int openSettlements;
+
+    /** The size of the replies since the worker has last read everything. */
+    @GuardedBy("lock")
+    private long unreadBytes;
+
+    /** Whether the next request is yet to be asked for. */
+    @GuardedBy("lock")
+    private boolean isPaused;
 
     WorkStream(
             QueueCore queues,
@@ -62,7 +75,7 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
             Gate gate,
             RandomGenerator random,
             ServerCallStreamObserver<WorkResponse> responses) {
-        super(errors, gate, responses);
+        super(queues.loader().admission(), errors, gate, responses);
         this.queues = queues;
         this.leaders = leaders;
         this.random = random;
@@ -77,6 +90,9 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
             } else {
                 checkRights();
                 say(known, request);
+            }
+            synchronized (lock) {
+                isPaused = true;
             }
             readOn();
         } catch (FaultException e) {
@@ -103,6 +119,13 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
         Named known = queues.admin().get(caller, hello.getQueue());
         queue = known.queue().name();
         isBound = hello.getBound();
+        window = hello.getReserves()
+                ? new RelayedWindow(
+                        newWindow(Lane.SOCKET),
+                        newWindow(Lane.READ),
+                        reserve -> send(
+                                WorkResponse.newBuilder().setReserve(reserve).build()))
+                : newWindow(Lane.SOCKET);
         send(welcome(known));
         QueueDispatch.Session joined = queues.dispatch()
                 .join(
@@ -144,11 +167,16 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
             case PING -> {
                 long number = request.getPing().getNumber();
                 worker.pinged(number);
-                send(WorkResponse.newBuilder()
+                reply(WorkResponse.newBuilder()
                         .setPong(WorkResponse.Pong.newBuilder().setNumber(number))
                         .build());
             }
             case DRAIN -> worker.drain();
+            case RESERVED -> {
+                if (window instanceof RelayedWindow relayed) {
+                    relayed.reserved(request.getReserved().getId());
+                }
+            }
             case HELLO ->
                 throw Errors.invalid("", "A worker says Hello once on each stream.")
                         .asException();
@@ -167,47 +195,82 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
         }
         List<Settling> wanted =
                 settle.getSettlementsList().stream().map(QueueWire::settling).toList();
-        count(1);
+        count(1, count);
         Consumer<List<Settled>> answer = results -> {
             WorkResponse.Settled.Builder settled =
                     WorkResponse.Settled.newBuilder().setId(settle.getId());
             results.forEach(result -> settled.addResults(QueueWire.result(result, errors)));
-            send(WorkResponse.newBuilder().setSettled(settled).build());
-            count(-1);
+            reply(WorkResponse.newBuilder().setSettled(settled).build());
+            count(-1, -count);
+            readOn();
         };
         if (settle.getWantsReceipt()) {
             WorkResponse receipt = WorkResponse.newBuilder()
                     .setReceipt(WorkResponse.Receipt.newBuilder().setId(settle.getId()))
                     .build();
-            worker.settle(wanted, () -> send(receipt), answer);
+            worker.settle(wanted, () -> reply(receipt), answer);
         } else {
             worker.settle(wanted, answer);
         }
     }
 
-    /** Changes the number of unanswered settlements. Requests the next message if the number falls below its limit. */
-    private void count(int more) {
+    /** Changes the number of unanswered requests, and of their settlements. */
+    private void count(int requests, int settlements) {
         synchronized (lock) {
-            boolean wasFull = unanswered >= MOST_UNANSWERED;
-            unanswered += more;
-            if (wasFull && unanswered < MOST_UNANSWERED && !isEnded) {
-                responses.request(1);
+            unanswered += requests;
+            openSettlements += settlements;
+        }
+    }
+
+    private void reply(WorkResponse response) {
+        synchronized (lock) {
+            send(response);
+            unreadBytes += response.getSerializedSize() + REPLY_OVERHEAD_BYTES;
+        }
+    }
+
+    /** The estimated memory of a queued message, beside its content. */
+    private static final int REPLY_OVERHEAD_BYTES = 100;
+
+    /** Asks for the next request, if that is due and no limit is reached. */
+    private void readOn() {
+        synchronized (lock) {
+            if (isReading()) {
+                unreadBytes = 0;
+            }
+            if (isPaused
+                    && unanswered < MOST_UNANSWERED
+                    && openSettlements < MAX_OPEN_SETTLEMENTS
+                    && unreadBytes < MAX_UNREAD_REPLY_BYTES) {
+                isPaused = false;
+                requestOne();
             }
         }
     }
 
-    private void readOn() {
-        synchronized (lock) {
-            if (!isEnded && unanswered < MOST_UNANSWERED) {
-                responses.request(1);
-            }
-        }
+    @Override
+    protected void taken() {
+        super.taken();
+        readOn();
     }
 
     // ---- messages to the worker
 
     @Override
+    public DeliveryWindow window() {
+        return window;
+    }
+
+    @Override
     public void deliver(long asOfPing, List<Delivery> deliveries) {
+        try {
+            send(asOfPing, deliveries);
+        } finally {
+            sent(deliveries.stream().map(Delivery::memory).toList());
+        }
+    }
+
+    private void send(long asOfPing, List<Delivery> deliveries) {
         try {
             checkRights();
         } catch (FaultException e) {
@@ -241,12 +304,12 @@ final class WorkStream extends ClientStream<WorkRequest, WorkResponse> implement
                 .setPartition(extended.get(0).partition());
         extended.forEach(one -> renewed.addLeases(
                 WorkResponse.RenewedLease.newBuilder().setOffset(one.offset()).setAttempt(one.attempt())));
-        send(WorkResponse.newBuilder().setRenewed(renewed).build());
+        reply(WorkResponse.newBuilder().setRenewed(renewed).build());
     }
 
     @Override
     public void drained() {
-        send(WorkResponse.newBuilder()
+        reply(WorkResponse.newBuilder()
                 .setDrained(WorkResponse.Drained.getDefaultInstance())
                 .build());
     }

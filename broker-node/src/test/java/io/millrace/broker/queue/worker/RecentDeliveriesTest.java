@@ -2,33 +2,38 @@ package io.millrace.broker.queue.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Lane;
 import io.millrace.record.LogRecord;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class RecentDeliveriesTest {
-    private static final int BUDGET = 10_000;
+    private static final int LANE_BYTES = 4 << 20;
 
-    private final ReadAheadBudget budget = new ReadAheadBudget(BUDGET);
+    private final Admission admission = new Admission(LANE_BYTES, 2 * LANE_BYTES, Duration.ofSeconds(30));
+    private final CacheMemory budget = new CacheMemory(admission);
 
     private static LogRecord record(long offset) {
         return new LogRecord(offset, 0, null, new byte[900], List.of());
     }
 
     @Test
-    void allQueuesShareOneBudget() {
-        RecentDeliveries first = new RecentDeliveries(BUDGET, budget);
-        RecentDeliveries second = new RecentDeliveries(BUDGET, budget);
-        for (int offset = 0; offset < 8; offset++) {
-            first.put(record(offset));
-            second.put(record(offset));
+    void anIdleQueueGivesWayWhenAllHaveAQuarterOfTheLane() {
+        RecentDeliveries idle = new RecentDeliveries(LANE_BYTES, budget);
+        RecentDeliveries busy = new RecentDeliveries(LANE_BYTES, budget);
+        for (RecentDeliveries cache : List.of(idle, busy)) {
+            for (int offset = 0; offset < 1_000; offset++) {
+                cache.put(record(offset));
+            }
+            assertThat(admission.usedBytes(Lane.QUEUE_READ)).isBetween(1_000_000L, LANE_BYTES / 4L);
         }
-        assertThat(budget.left()).isBetween(0L, 1_100L);
-        first.clear();
-        second.put(record(8));
-        assertThat(second.take(8)).isNotNull();
-        second.clear();
-        assertThat(budget.left()).isEqualTo(BUDGET);
+        assertThat(idle.take(999)).isNull();
+        assertThat(busy.take(0)).isNotNull();
+        assertThat(busy.take(999)).isNotNull();
+        busy.clear();
+        assertThat(admission.usedBytes(Lane.QUEUE_READ)).isZero();
     }
 
     @Test
@@ -40,6 +45,6 @@ final class RecentDeliveriesTest {
         assertThat(recent.take(0)).isNull();
         assertThat(recent.take(5)).isNotNull();
         recent.clear();
-        assertThat(budget.left()).isEqualTo(BUDGET);
+        assertThat(admission.usedBytes(Lane.QUEUE_READ)).isZero();
     }
 }

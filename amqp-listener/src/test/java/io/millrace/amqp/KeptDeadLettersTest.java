@@ -1,0 +1,84 @@
+package io.millrace.amqp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A quorum queue with {@code x-dead-letter-strategy=at-least-once} keeps dead letters until their queues have them. */
+@Timeout(120)
+final class KeptDeadLettersTest extends BrokerFixture {
+    private static final Duration PATIENCE = Duration.ofSeconds(40);
+
+    private void declare(String name) throws IOException {
+        channel.exchangeDeclare(name, "direct");
+        channel.exchangeDeclare(name + "-dead", "direct");
+        channel.queueDeclare(
+                name,
+                true,
+                false,
+                false,
+                Map.of(
+                        "x-queue-type",
+                        "quorum",
+                        "x-overflow",
+                        "reject-publish",
+                        "x-dead-letter-strategy",
+                        "at-least-once",
+                        "x-dead-letter-exchange",
+                        name + "-dead"));
+    }
+
+    private void bind(String source, String queue, String key, Map<String, Object> arguments) throws IOException {
+        channel.queueDeclare(queue, true, false, false, arguments);
+        channel.queueBind(queue, source + "-dead", key);
+    }
+
+    private void reject(String name, String key) throws Exception {
+        channel.queueBind(name, name, key);
+        channel.basicPublish(name, key, null, new byte[1]);
+        channel.waitForConfirmsOrDie();
+        channel.basicReject(
+                await().atMost(PATIENCE)
+                        .until(() -> channel.basicGet(name, false), Objects::nonNull)
+                        .getEnvelope()
+                        .getDeliveryTag(),
+                false);
+    }
+
+    private void take(String queue) {
+        await().atMost(PATIENCE).until(() -> channel.basicGet(queue, true), Objects::nonNull);
+    }
+
+    @Test
+    void aLetterWithoutARouteWaitsForOneAndDoesNotBlockOthers() throws Exception {
+        declare("orders");
+        bind("orders", "routed", "known", Map.of());
+        reject("orders", "unknown");
+        reject("orders", "known");
+        take("routed");
+
+        bind("orders", "late", "unknown", Map.of());
+        take("late");
+    }
+
+    @Test
+    void aFullQueueGetsItsLetterLaterAndOtherQueuesGetNoSecondCopy() throws Exception {
+        declare("bills");
+        bind("bills", "narrow", "key", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+        bind("bills", "wide", "key", Map.of());
+        reject("bills", "key");
+        reject("bills", "key");
+        take("wide");
+        take("wide");
+
+        take("narrow");
+        take("narrow");
+        assertThat(channel.basicGet("wide", true)).isNull();
+    }
+}

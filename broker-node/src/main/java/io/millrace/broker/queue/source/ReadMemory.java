@@ -1,0 +1,63 @@
+package io.millrace.broker.queue.source;
+
+import io.millrace.broker.admission.Grant;
+
+/** Counts what one read allocates, and enlarges its grant before. Used by the reading thread. */
+public final class ReadMemory {
+    /** A grant grows by at least this, if the lane allows it. */
+    private static final long STEP_BYTES = 128 << 10;
+
+    private final Grant grant;
+    private long granted;
+    private long used;
+
+    /** Ends a read that has to wait for a larger grant. {@link RecordLoader} then repeats the read. */
+    static final class Shortage extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        final long neededBytes;
+
+        private Shortage(long neededBytes) {
+            super(null, null, false, false);
+            this.neededBytes = neededBytes;
+        }
+    }
+
+    ReadMemory(Grant grant) {
+        this.grant = grant;
+        this.granted = grant.bytes();
+    }
+
+    /** Adds bytes that the read can do without. False: they are not available now. */
+    boolean tryAdd(long bytes) {
+        long total = used + bytes;
+        if (total > granted && !resize(total + STEP_BYTES) && !resize(total)) {
+            return false;
+        }
+        used = total;
+        return true;
+    }
+
+    private boolean resize(long total) {
+        boolean isResized = grant.tryResize(total);
+        if (isResized) {
+            granted = total;
+        }
+        return isResized;
+    }
+
+    /** Adds bytes without which the read makes no progress. Throws {@link Shortage}. */
+    void add(long bytes) {
+        if (!tryAdd(bytes)) {
+            throw new Shortage(used + bytes);
+        }
+    }
+
+    void remove(long bytes) {
+        used -= bytes;
+    }
+
+    long used() {
+        return used;
+    }
+}
