@@ -32,6 +32,10 @@ public final class KafkaRecords {
      * forever.
      */
     public static BaseRecords gap(long first, long last, int leaderEpoch) {
+        return of(emptyBatch(first, last, leaderEpoch));
+    }
+
+    static ByteBuffer emptyBatch(long first, long last, int leaderEpoch) {
         ByteBuffer batch = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
         DefaultRecordBatch.writeEmptyHeader(
                 batch,
@@ -46,7 +50,6 @@ public final class KafkaRecords {
                 RecordBatch.NO_TIMESTAMP,
                 false,
                 false);
-        batch.flip();
-        return MemoryRecords.readableRecords(batch);
+        return batch.flip();
     }
 }

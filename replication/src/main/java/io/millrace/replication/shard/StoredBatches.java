@@ -82,6 +82,14 @@ public record StoredBatches(
         return viewing(id, (view, partition) -> new Look(partition, CleaningRow.get(view, partition.handle())));
     }
 
+    /** Returns the last offset of the last stored batch; -1 if there is none from the log start on. */
+    public long lastStoredOffset(PartitionId id) {
+        return viewing(id, (view, partition) -> {
+            ExtentRow last = ExtentRows.last(view, partition.handle());
+            return last == null || last.lastOffset() < partition.logStart() ? -1 : last.lastOffset();
+        });
+    }
+
     /**
      * Returns the end of the extents in which all records are older than a timestamp. It is the log end if all records
      * are older.
