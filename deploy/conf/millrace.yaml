@@ -92,7 +92,7 @@ data-directory: /var/lib/millrace
 # Time between the starts of two such passes. If a pass takes longer, the next one starts at once.
 #storage.scrub-interval: 1d
 
-# Maximum size of a request, and upper limit of the topic setting max.batch.bytes.
+# Maximum size of a batch or message, and upper limit of the topic setting max.batch.bytes.
 #limits.max-batch-bytes: 16MiB
 
 # Maximum size of the record data in a fetch response, even if the client requests more. A larger first batch
@@ -110,7 +110,7 @@ data-directory: /var/lib/millrace
 #limits.max-partitions-per-topic: 10000
 
 # Maximum number of connections at each port for clients: gRPC, HTTP, Kafka and AMQP. Further ones are closed
-# at once.
+# at once. The limit of open files can allow fewer; the start log names that number.
 #limits.connections: 10000
 
 # Maximum number of connections from one address at each of these ports. 0: no separate limit, because all
@@ -135,8 +135,8 @@ data-directory: /var/lib/millrace
 # no longer recognised.
 #limits.producer-expiry: 7d
 
-# Time after which a client that does not read its responses loses its stream, if other clients wait for
-# memory.
+# Time for which a slow client may hold memory that other clients wait for. Then it loses its connection or
+# stream. A client that stops within a request has a tenth of this time.
 #limits.stall-time: 30s
 
 # Default number of partitions of a new topic.
@@ -183,6 +183,10 @@ data-directory: /var/lib/millrace
 
 # Time without requests after which a Kafka connection is closed.
 #kafka.idle-time: 10m
+
+# Maximum size of a Produce request, which may hold a batch for each partition. A larger one closes its
+# connection. One batch of limits.max-batch-bytes always fits. auto: 100MiB, at most a quarter of the heap.
+#kafka.max-request-bytes: auto
 
 # Threads that serve the connections of Kafka clients. auto: a quarter of the processors, at least 1.
 #kafka.threads: auto
@@ -233,8 +237,8 @@ data-directory: /var/lib/millrace
 # accept TLS. The broker uses a changed file within 10 seconds.
 #tls.certificate: tls/broker.pem
 
-# Private key of the certificate: PKCS #8 in PEM, not encrypted. Other users of the machine must not be able
-# to read it.
+# Private key of the certificate, in PEM and not encrypted. Other users of the machine must not be able to
+# read it.
 #tls.key: tls/broker.key
 
 # Certificates of the authorities that issue the certificates of brokers, in PEM. With several, an authority
@@ -254,10 +258,13 @@ data-directory: /var/lib/millrace
 # Public keys of the identity provider (JWKS): a file or an https address. Required with oidc.issuer.
 #oidc.keys:
 
+# CA certificates, in PEM, for an https address in oidc.keys. Empty: those that Java trusts.
+#oidc.authorities:
+
 # Claim with the name of the user.
 #oidc.user-claim: sub
 
-# Claim with the roles of the user.
+# Claim with the roles of the user: its name, or a path such as realm_access.roles.
 #oidc.roles-claim: groups
 
 # The role that makes a user of the identity provider an administrator. Empty: none.

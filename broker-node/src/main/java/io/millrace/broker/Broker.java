@@ -617,7 +617,11 @@ public final class Broker implements AutoCloseable {
     }
 
     private void metrics(Metrics metrics, Core core, OwnReplicas own) {
-        BrokerMetrics.budget(metrics, core.budget());
+        BrokerMetrics.admission(metrics, core.admission());
+        metrics.gauge(
+                "millrace.connections.limit",
+                "Client connections that the limit of open files allows",
+                connectionBudget::limit);
         metrics.shardGauge(
                 "millrace.shard.leading",
                 "1 where this broker is the shard's ready leader",

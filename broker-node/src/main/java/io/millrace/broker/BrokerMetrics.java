@@ -1,8 +1,9 @@
 package io.millrace.broker;
 
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.clean.Compactions;
 import io.millrace.broker.copy.ReplicaCopies;
-import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Traffic;
 import io.millrace.broker.group.GroupWatch;
@@ -56,27 +57,31 @@ final class BrokerMetrics {
                 queues::stalls);
     }
 
-    static void budget(Metrics metrics, MemoryBudget budget) {
-        for (MemoryBudget.Lane lane : MemoryBudget.Lane.values()) {
+    static void admission(Metrics metrics, Admission admission) {
+        metrics.counter(
+                "millrace.inflight.disconnects",
+                "Slow clients that were disconnected because others waited for their memory",
+                admission::disconnects);
+        for (Lane lane : Lane.values()) {
             String name = lane.name().toLowerCase(Locale.ROOT);
             metrics.gauge(
                     "millrace.inflight.bytes",
                     "Bytes of requests and responses held now",
                     "lane",
                     name,
-                    () -> budget.usedBytes(lane));
+                    () -> admission.usedBytes(lane));
             metrics.gauge(
                     "millrace.inflight.limit.bytes",
                     "Bytes of requests and responses that may be held",
                     "lane",
                     name,
-                    () -> budget.limitBytes(lane));
+                    () -> admission.limitBytes(lane));
             metrics.gauge(
                     "millrace.inflight.waiting",
-                    "Streams that wait for room",
+                    "Requests that wait for memory",
                     "lane",
                     name,
-                    () -> budget.waiting(lane));
+                    () -> admission.waiting(lane));
         }
     }
 

@@ -28,6 +28,9 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
@@ -116,6 +119,8 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                         ? kafka.advertisedHost()
                         : kafka.outside().advertisedHost(),
                 kafka.outside().advertisedPort());
+        // The queue holds a few tasks for each connection.
+        ExecutorService workers = Executors.newFixedThreadPool(kafka.threads(), threads("kafka-workers"));
         List<KafkaServer> servers = new ArrayList<>();
         List<BrokerEntry.Listener> listeners = new ArrayList<>();
         List<OpenPort> ports = new ArrayList<>();
@@ -123,7 +128,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
             Apis apis = apis(kafkaCore.of(one.listener()), groups);
             KafkaServer server;
             try {
-                server = start(one.port(), config, core, around, apis, traffic);
+                server = start(one.port(), config, core, around, apis, workers, traffic);
             } catch (FaultException e) {
                 if (kafka.port().isRequired()) {
                     throw e;
@@ -171,6 +176,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
             @Override
             public void stop(Duration grace) {
                 servers.forEach(KafkaServer::close);
+                workers.shutdownNow();
                 groupThread.shutdownNow();
                 groupCalls.shutdownNow();
             }
@@ -198,8 +204,15 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
     }
 
     private static KafkaServer start(
-            int port, BrokerConfig config, Core core, Surroundings around, Apis apis, Traffic traffic) {
+            int port,
+            BrokerConfig config,
+            Core core,
+            Surroundings around,
+            Apis apis,
+            Executor workers,
+            Traffic traffic) {
         BrokerConfig.Limits limits = config.limits();
+        int frameBytes = Math.max(LEAST_FRAME_BYTES, limits.maxBatchBytes() + FRAME_OVERHEAD_BYTES);
         return KafkaServer.start(
                 new KafkaServer.Settings(
                         new InetSocketAddress(host(config), port),
@@ -207,11 +220,13 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                         core.clientLogins(),
                         config.kafka().threads(),
                         around.connectionLimits().apply("Kafka"),
-                        Math.max(LEAST_FRAME_BYTES, limits.maxBatchBytes() + FRAME_OVERHEAD_BYTES),
+                        Math.max(frameBytes, config.kafka().maxRequestBytes()),
+                        frameBytes,
                         config.kafka().idleTime(),
                         limits.stallTime()),
                 apis,
-                core.budget(),
+                core.admission(),
+                workers,
                 traffic);
     }
 

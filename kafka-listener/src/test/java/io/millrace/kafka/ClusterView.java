@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterView implements Routes, ClusterHealth {
     private final Core core;
     private final ApiTimes times;
-    private final UnstoredBatches unstored = new UnstoredBatches();
+    private final UnstoredBatches unstored = new UnstoredBatches(new Semaphore(1_000));
 
     /** Null: the metadata is current. */
     @Nullable

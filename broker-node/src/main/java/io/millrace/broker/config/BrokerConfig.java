@@ -89,6 +89,7 @@ public record BrokerConfig(
             int advertisedPort,
             boolean createsTopics,
             Duration idleTime,
+            int maxRequestBytes,
             int threads,
             KafkaGroups groups,
             KafkaOutside outside) {
@@ -98,6 +99,7 @@ public record BrokerConfig(
             Settings.KAFKA_PORT.check(port.number());
             Settings.KAFKA_ADVERTISED_PORT.check(advertisedPort);
             Settings.KAFKA_IDLE_TIME.check(idleTime);
+            Settings.KAFKA_MAX_REQUEST_BYTES.check((long) maxRequestBytes);
             Settings.KAFKA_THREADS.check(threads);
         }
     }

@@ -225,6 +225,8 @@ public final class ConfigLoader {
                 value(Settings.KAFKA_ADVERTISED_PORT),
                 isTrue(Settings.KAFKA_CREATE_TOPICS),
                 value(Settings.KAFKA_IDLE_TIME),
+                Math.toIntExact(valueOr(
+                        Settings.KAFKA_MAX_REQUEST_BYTES, Math.min(100L << 20, Math.max(1L << 20, heapBytes / 4)))),
                 valueOr(Settings.KAFKA_THREADS, Math.max(1, processors / 4)),
                 new BrokerConfig.KafkaGroups(
                         value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),

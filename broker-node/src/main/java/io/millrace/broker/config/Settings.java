@@ -144,7 +144,7 @@ public final class Settings {
             64 * KIB,
             64 * MIB,
             "16MiB",
-            "Maximum size of a request, and upper limit of the topic setting max.batch.bytes.");
+            "Maximum size of a batch or message, and upper limit of the topic setting max.batch.bytes.");
     public static final Setting<Long> MAX_RESPONSE_BYTES = Setting.bytes(
             "limits.max-response-bytes",
             64 * KIB,
@@ -217,8 +217,8 @@ public final class Settings {
             Duration.ofMillis(100),
             Duration.ofHours(1),
             "30s",
-            "Time after which a client that does not read its responses loses its stream, if other clients wait"
-                    + " for memory.");
+            "Time for which a slow client may hold memory that other clients wait for. Then it loses its connection or stream."
+                    + " A client that stops within a request has a tenth of this time.");
     public static final Setting<Integer> DEFAULT_PARTITIONS =
             Setting.number("defaults.partitions", 1, 10_000, "4", "Default number of partitions of a new topic.");
     public static final Setting<Duration> REQUEST_TIMEOUT = Setting.duration(
@@ -285,6 +285,13 @@ public final class Settings {
             Duration.ofDays(1),
             "10m",
             "Time without requests after which a Kafka connection is closed.");
+    public static final Setting<Long> KAFKA_MAX_REQUEST_BYTES = Setting.bytes(
+            "kafka.max-request-bytes",
+            MIB,
+            GIB,
+            AUTO,
+            "Maximum size of a Produce request, which may hold a batch for each partition. A larger one closes its"
+                    + " connection. One batch of limits.max-batch-bytes always fits. auto: 100MiB, at most a quarter of the heap.");
     public static final Setting<Integer> KAFKA_THREADS = Setting.number(
             "kafka.threads",
             1,
@@ -466,6 +473,7 @@ public final class Settings {
             KAFKA_OUTSIDE_ADVERTISED_PORT,
             KAFKA_CREATE_TOPICS,
             KAFKA_IDLE_TIME,
+            KAFKA_MAX_REQUEST_BYTES,
             KAFKA_THREADS,
             KAFKA_GROUP_MAX_MEMBERS,
             KAFKA_GROUP_INITIAL_DELAY,

@@ -50,6 +50,7 @@ final class ConfigLoaderTest {
                                 0,
                                 true,
                                 Duration.ofMinutes(10),
+                                100 << 20,
                                 2,
                                 new BrokerConfig.KafkaGroups(1_000, Duration.ofMillis(200)),
                                 new BrokerConfig.KafkaOutside(-1, "", 0)),

@@ -1,8 +1,10 @@
 package io.millrace.kafka.api;
 
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.fetch.FetchAnswer;
 import io.millrace.broker.fetch.FetchQuery;
+import io.millrace.broker.fetch.FetchResult;
 import io.millrace.broker.fetch.FetchSession;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.Fault;
@@ -69,20 +71,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                         ? 0
                         : TimeUnit.MILLISECONDS.toNanos(Math.min(
                                 request.maxWaitMs(), core.requestTimeout().toMillis())));
-        CompletableFuture<FetchResponseData> response = new CompletableFuture<>();
-        var unused = waited(call, query)
-                .thenAccept(session -> core.core()
-                        .budget()
-                        .take(
-                                MemoryBudget.Lane.READ,
-                                maxBytes,
-                                Runnable::run,
-                                grant -> core.reads().execute(() -> read(call, session, all, read, grant, response))))
-                .exceptionally(failure -> {
-                    response.completeExceptionally(failure);
-                    return null;
-                });
-        return response;
+        return waited(call, query)
+                .thenCompose(session -> read(call, session, maxBytes))
+                .thenApply(result -> response(call, all, read, result));
     }
 
     /** Returns the partitions that one fetch reads. Of too many, each fetch reads other ones. */
@@ -114,33 +105,42 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         return readable.thenApply(now -> session);
     }
 
-    private void read(
-            Call call,
-            FetchSession session,
-            List<Wanted> all,
-            List<Wanted> read,
-            MemoryBudget.Grant grant,
-            CompletableFuture<FetchResponseData> response) {
-        try {
-            // By identity: the hash code of a topic includes all its partitions.
-            IdentityHashMap<Wanted, FetchAnswer> answers = new IdentityHashMap<>();
-            long bytes = 0;
-            for (FetchAnswer answer : session.read()) {
-                answers.put(read.get(answer.part()), answer);
-                bytes += answer instanceof FetchAnswer.Records records
-                        ? records.batches().remaining()
-                        : 0;
-            }
-            grant.settle(bytes);
-            call.held().add(grant);
-            response.complete(response(call, all, answers));
-        } catch (RuntimeException e) {
-            grant.close();
-            response.completeExceptionally(e);
-        }
+    /** Reads as much as memory allows now. Only a first batch that is larger than that has to wait for memory. */
+    private CompletableFuture<FetchResult> read(Call call, FetchSession session, int maxBytes) {
+        CompletableFuture<Grant> granted = new CompletableFuture<>();
+        var unused =
+                core.core().admission().admitUpTo(call.caller(), Lane.READ, maxBytes, Runnable::run, granted::complete);
+        return read(call, session, granted);
     }
 
-    private FetchResponseData response(Call call, List<Wanted> all, IdentityHashMap<Wanted, FetchAnswer> answers) {
+    private CompletableFuture<FetchResult> read(Call call, FetchSession session, CompletableFuture<Grant> granted) {
+        return granted.whenComplete((grant, failure) -> call.held().add(grant))
+                .thenComposeAsync(
+                        grant -> {
+                            FetchResult result = session.read((int) grant.bytes());
+                            if (result.neededBytes() == 0) {
+                                grant.settle(result.bytes());
+                                return CompletableFuture.completedFuture(result);
+                            }
+                            grant.close();
+                            CompletableFuture<Grant> larger = new CompletableFuture<>();
+                            var unused = core.core()
+                                    .admission()
+                                    .admit(
+                                            call.caller(),
+                                            Lane.READ,
+                                            result.neededBytes(),
+                                            Runnable::run,
+                                            larger::complete);
+                            return read(call, session, larger);
+                        },
+                        core.reads());
+    }
+
+    private FetchResponseData response(Call call, List<Wanted> all, List<Wanted> read, FetchResult result) {
+        // By identity: the hash code of a topic includes all its partitions.
+        IdentityHashMap<Wanted, FetchAnswer> answers = new IdentityHashMap<>();
+        result.answers().forEach(answer -> answers.put(read.get(answer.part()), answer));
         FetchResponseData response = new FetchResponseData();
         IdentityHashMap<FetchTopic, FetchableTopicResponse> topics = new IdentityHashMap<>();
         for (Wanted wanted : all) {

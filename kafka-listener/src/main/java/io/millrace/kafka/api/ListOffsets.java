@@ -34,7 +34,7 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
 
     /** Searches by time occupy one reader thread at most, so that they do not delay fetches. */
     ListOffsets(KafkaCore core) {
-        this(core, MoreExecutors.newSequentialExecutor(core.reads()));
+        this(core, MoreExecutors.newSequentialExecutor(task -> core.reads().execute(task)));
     }
 
     @Override

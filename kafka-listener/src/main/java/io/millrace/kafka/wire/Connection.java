@@ -1,6 +1,6 @@
 package io.millrace.kafka.wire;
 
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
@@ -16,6 +16,7 @@ import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.metrics.Traffic;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
@@ -26,22 +27,19 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
-import org.apache.kafka.common.message.RequestHeaderData;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The connection of one client. Responses are sent in the order of the requests, and one request runs at a time. Only
- * Produce requests run concurrently, up to 16 of them; their appends keep their order. The connection is read only
- * while the memory budget has room and the client accepts its responses.
+ * Produce requests run concurrently, up to 16 of them; their appends keep their order. A request is received only when
+ * it may run and the client accepts its responses, so a client's own delays hold no memory that others need.
  *
  * <p>All methods run on the channel's event loop. Handlers complete on other threads, which only submit a task to it.
  */
@@ -51,416 +49,367 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final int MAX_PRODUCES = 16;
 
     /** The minimum length of a request: key, version and correlation id. */
-    private static final int LEAST_BYTES = 8;
+    private static final int MIN_REQUEST_BYTES = 8;
 
-    private static final int LOGIN_BYTES = 64 << 10;
+    /** The work after which a connection yields the event loop, measured like {@link Exchange#parsedBytes}. */
+    private static final int TURN_BYTES = 64 << 10;
 
-    private final Apis apis;
-    private final MemoryBudget budget;
+    private static final int REQUEST_WORK_BYTES = TURN_BYTES / 8;
+
+    private final Channel channel;
+    private final Services services;
     private final Limits limits;
-    private final Traffic traffic;
     private final ConnectionLogin login;
-    private final FrameAssembler frames = new FrameAssembler();
-
-    /** Complete frames that wait for their turn: at most one. */
-    private final Deque<Frame> waiting = new ArrayDeque<>();
-
+    private final LoginWatch loginWatch;
+    private final FrameReceiver frames;
+    private final UnstoredBatches unstored;
+    private final Exchange.Context context;
     private final Deque<Exchange> running = new ArrayDeque<>();
-    private final UnstoredBatches unstored = new UnstoredBatches();
-    private final SeenGaps gaps = new SeenGaps();
-    private boolean isGranting;
+    private @Nullable Future<?> idleCheck;
+    private long activeNanos;
     private boolean isClosed;
-    private @Nullable Future<?> arrival;
-    private @Nullable LoginWatch loginWatch;
+
+    /** Whether {@link #proceed} runs or is submitted. */
+    private boolean isProceeding;
 
     /** Whether a message of the login has no answer yet. */
     private boolean isLoggingIn;
 
+    /** @param workers parse and handle requests with many elements */
+    record Services(Apis apis, Admission admission, Executor workers, Semaphore unstoredBatches, Traffic traffic) {}
+
     /**
-     * @param frameTime the maximum time for a frame to arrive completely
+     * @param maxProduceBytes the maximum size of a Produce request
+     * @param maxOtherBytes the maximum size of other requests
+     * @param frameTime the time after which a client that sends no more of a request is disconnected
      * @param idleTime the time after which a connection without requests is closed
      * @param stallTime the time after which a client that accepts no data of a response is disconnected
      */
-    record Limits(int maxFrameBytes, Duration frameTime, Duration idleTime, Duration stallTime) {}
+    record Limits(int maxProduceBytes, int maxOtherBytes, Duration frameTime, Duration idleTime, Duration stallTime) {}
 
-    /** A request that is running, or whose response waits for earlier ones. */
-    private static final class Exchange {
-        private final Api api;
-        private final Frame frame;
-        private final short version;
-        /** The memory that the response occupies until it was sent. */
-        private final Queue<MemoryBudget.Grant> held = new ConcurrentLinkedQueue<>();
-
-        private @Nullable CompletableFuture<? extends @Nullable ApiMessage> response;
-
-        private Exchange(Api api, Frame frame, short version) {
-            this.api = api;
-            this.frame = frame;
-            this.version = version;
-        }
-
-        private void release() {
-            frame.grant().close();
-            held.forEach(MemoryBudget.Grant::close);
-        }
-    }
-
-    Connection(Apis apis, MemoryBudget budget, Limits limits, Traffic traffic, ConnectionLogin login) {
-        this.apis = apis;
-        this.budget = budget;
+    Connection(Channel channel, Services services, Limits limits, ConnectionLogin login) {
+        this.channel = channel;
+        this.services = services;
         this.limits = limits;
-        this.traffic = traffic;
         this.login = login;
-        limitFrames();
-    }
-
-    /** Allows only short frames before the login, whose messages may be shorter than a request. */
-    private void limitFrames() {
-        frames.limit(login.isRaw() ? 0 : LEAST_BYTES, login.isOpen() ? limits.maxFrameBytes() : LOGIN_BYTES);
+        this.loginWatch = new LoginWatch(login, channel, this::refuse);
+        this.frames = new FrameReceiver(
+                services.admission(), channel.alloc(), channel.eventLoop(), this::resumed, this::disconnect);
+        this.unstored = new UnstoredBatches(services.unstoredBatches());
+        SeenGaps gaps = new SeenGaps();
+        this.context = new Exchange.Context(
+                services.admission(),
+                this::onLoop,
+                services.workers(),
+                (version, client, held) -> new Call(version, client, login, unstored, gaps, held),
+                this::disconnect);
     }
 
     @Override
-    public void channelActive(ChannelHandlerContext context) {
-        loginWatch = new LoginWatch(login, context.channel(), why -> refuse(context, why));
-        expectFrame(context);
-        context.read();
+    public void channelActive(ChannelHandlerContext unused) {
+        activeNanos = nanos();
+        checkIdle();
+        channel.read();
     }
 
     @Override
-    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    public void userEventTriggered(ChannelHandlerContext handler, Object event) {
         if (event instanceof SslHandshakeCompletionEvent handshake && handshake.isSuccess()) {
             SSLSession session =
-                    context.pipeline().get(SslHandler.class).engine().getSession();
+                    channel.pipeline().get(SslHandler.class).engine().getSession();
             login.encrypted(ClientCertificate.of(session));
-            limitFrames();
-            if (loginWatch != null) {
-                loginWatch.follow();
-            }
+            loginWatch.follow();
         }
-        context.fireUserEventTriggered(event);
+        handler.fireUserEventTriggered(event);
     }
 
     @Override
-    public void channelRead(ChannelHandlerContext context, Object message) {
+    public void channelRead(ChannelHandlerContext unused, Object message) {
         if (isClosed) {
             ((ByteBuf) message).release();
-            return;
-        }
-        frames.add(context.alloc(), (ByteBuf) message);
-        receive(context);
-    }
-
-    @Override
-    public void channelReadComplete(ChannelHandlerContext context) {
-        readOn(context);
-    }
-
-    /** Assembles frames from the received bytes, as far as the memory budget allows. */
-    private void receive(ChannelHandlerContext context) {
-        try {
-            while (!isClosed && !isGranting && waiting.isEmpty()) {
-                Frame frame = frames.poll();
-                if (frame != null) {
-                    waiting.add(frame);
-                    expectFrame(context);
-                    runNext(context);
-                    continue;
-                }
-                int length = frames.nextLength();
-                if (length < 0) {
-                    return;
-                }
-                isGranting = true;
-                budget.take(
-                        MemoryBudget.Lane.APPEND,
-                        length,
-                        context.executor(),
-                        grant -> onLoop(context, () -> granted(context, length, grant)));
-            }
-        } catch (BadFrameException e) {
-            refuse(context, String.valueOf(e.getMessage()));
-        }
-    }
-
-    private void granted(ChannelHandlerContext context, int length, MemoryBudget.Grant grant) {
-        isGranting = false;
-        if (isClosed) {
-            grant.close();
-            return;
-        }
-        frames.begin(length, grant);
-        expectFrame(context);
-        receive(context);
-        readOn(context);
-    }
-
-    private void readOn(ChannelHandlerContext context) {
-        if (!isClosed && !isGranting && waiting.isEmpty() && context.channel().isWritable()) {
-            context.read();
-        }
-    }
-
-    @Override
-    public void channelWritabilityChanged(ChannelHandlerContext context) {
-        readOn(context);
-    }
-
-    /** Restarts the timeout: short for a partial frame, long for an idle connection. */
-    private void expectFrame(ChannelHandlerContext context) {
-        if (arrival != null) {
-            arrival.cancel(false);
-        }
-        Duration time = frames.isPartial() ? limits.frameTime() : limits.idleTime();
-        arrival = context.executor().schedule(() -> arrivalIsOver(context), time.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    private void arrivalIsOver(ChannelHandlerContext context) {
-        arrival = null;
-        if (isClosed) {
-            return;
-        }
-        if (frames.isPartial() && !isGranting && waiting.isEmpty()) {
-            refuse(
-                    context,
-                    "a request did not arrive within " + limits.frameTime().toSeconds() + " s");
-        } else if (running.isEmpty() && waiting.isEmpty()) {
-            var unused = context.close();
         } else {
-            expectFrame(context);
+            frames.add((ByteBuf) message);
         }
     }
 
-    private void runNext(ChannelHandlerContext context) {
-        Frame next = waiting.peek();
-        while (next != null && mayRun(next)) {
-            waiting.remove();
-            run(context, next);
-            next = waiting.peek();
-        }
+    @Override
+    public void channelReadComplete(ChannelHandlerContext unused) {
+        resumed();
     }
 
-    private boolean mayRun(Frame next) {
-        if (isLoggingIn) {
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext unused) {
+        proceed();
+    }
+
+    private void resumed() {
+        activeNanos = nanos();
+        proceed();
+    }
+
+    /** Sends the responses that are ready, runs the next requests, and reads if it needs bytes. */
+    private void proceed() {
+        if (isProceeding) {
+            return;
+        }
+        isProceeding = true;
+        for (long work = 0; work < TURN_BYTES; ) {
+            send();
+            Frame frame = isClosed || login.hasFailed() ? null : nextFrame();
+            if (frame == null) {
+                isProceeding = false;
+                if (!isClosed && (frames.isEmpty() || frames.awaitsClient()) && acceptsMore()) {
+                    channel.read();
+                }
+                return;
+            }
+            work += REQUEST_WORK_BYTES + run(frame);
+        }
+        // A scheduled task runs after the loop has read the other connections.
+        var unused = channel.eventLoop()
+                .schedule(
+                        () -> {
+                            isProceeding = false;
+                            proceed();
+                        },
+                        0,
+                        TimeUnit.NANOSECONDS);
+    }
+
+    private @Nullable Frame nextFrame() {
+        if (frames.hasHeader(0) && !isLoggingIn && isLengthValid() && mayBegin()) {
+            frames.begin(login.caller());
+        }
+        return frames.poll();
+    }
+
+    private boolean isLengthValid() {
+        int length = frames.nextLength();
+        int least = login.isRaw() ? 0 : MIN_REQUEST_BYTES;
+        boolean mayBeProduce = !frames.hasHeader(Short.BYTES) || frames.nextApiKey() == Api.PRODUCE;
+        int most = mayBeProduce ? limits.maxProduceBytes() : limits.maxOtherBytes();
+        String hint = mayBeProduce ? " (kafka.max-request-bytes)" : "";
+        if (!login.isOpen() || login.isRaw()) {
+            if (!running.isEmpty()) {
+                return false; // the running request may complete the login
+            }
+            most = Admission.LOGIN_BYTES;
+            hint = " before the login";
+        }
+        if (length < least || length > most) {
+            refuse("a frame of " + Integer.toUnsignedString(length) + " bytes was announced, and " + least + " to "
+                    + most + " are allowed" + hint);
+            return false;
+        }
+        return true;
+    }
+
+    private boolean mayBegin() {
+        if (!channel.isWritable() || !(login.isRaw() || frames.hasHeader(Short.BYTES))) {
             return false;
         }
         return running.isEmpty()
-                || (next.apiKey() == Api.PRODUCE
-                        && running.size() < MAX_PRODUCES
-                        && running.stream().allMatch(one -> one.api.key() == Api.PRODUCE));
-    }
-
-    private void run(ChannelHandlerContext context, Frame frame) {
-        if (login.isRaw()) {
-            runRaw(context, frame);
-            return;
-        }
-        if (!Api.needsNoLogin(frame.apiKey())) {
-            // A member that has just left its group with its login would otherwise begin to join again.
-            if (!login.isOpen() || login.isRevoked()) {
-                frame.grant().close();
-                refuse(
-                        context,
-                        login.isOpen() ? "its login has ended" : "the client has not logged in, and security is on");
-                return;
-            }
-            login.used();
-        }
-        Api api = apis.get(frame.apiKey());
-        short version = frame.apiVersion();
-        if (api == null || !(api.serves(version) || api.key() == Api.API_VERSIONS)) {
-            frame.grant().close();
-            traffic.refused(String.valueOf(context.channel().remoteAddress()), frame.apiKey(), version);
-            refuse(context, "API " + frame.apiKey() + " in version " + version + " is not served");
-            return;
-        }
-        traffic.received(frame.body().remaining());
-        boolean isServed = api.serves(version);
-        // The client does not know the supported versions yet: send the response in the oldest version.
-        Exchange exchange = new Exchange(api, frame, isServed ? version : 0);
-        running.add(exchange);
-        CompletableFuture<? extends @Nullable ApiMessage> response;
-        try {
-            response = isServed ? answer(exchange) : ApiVersions.answer(apis, KafkaError.UNSUPPORTED_VERSION);
-        } catch (RuntimeException e) {
-            LOG.debug("A request of {} cannot be read", context.channel().remoteAddress(), e);
-            frame.grant().close();
-            refuse(context, "a request of API " + api.key() + " cannot be read: " + e.getMessage());
-            return;
-        }
-        exchange.response = response;
-        var unused = response.whenComplete((value, failure) -> onLoop(context, () -> send(context)));
-    }
-
-    /** Answers a message of a login that has no header, as clients for Kafka 0.10 send it. */
-    private void runRaw(ChannelHandlerContext context, Frame frame) {
-        byte[] message = new byte[frame.body().remaining()];
-        frame.body().get(message);
-        frame.grant().close();
-        isLoggingIn = true;
-        var unused = login.receive(message)
-                .whenComplete((answer, failure) -> onLoop(context, () -> {
-                    isLoggingIn = false;
-                    if (answer == null) {
-                        refuse(context, "its login was refused");
-                        return;
-                    }
-                    ByteBuf out = context.alloc().buffer(Integer.BYTES + answer.length);
-                    var unusedWrite =
-                            context.writeAndFlush(out.writeInt(answer.length).writeBytes(answer));
-                    proceed(context);
-                }));
-    }
-
-    /** Receives the next requests, after an answer. */
-    private void proceed(ChannelHandlerContext context) {
-        if (isClosed) {
-            return;
-        }
-        limitFrames();
-        if (loginWatch != null) {
-            loginWatch.follow();
-        }
-        runNext(context);
-        receive(context);
-        readOn(context);
-    }
-
-    private static void onLoop(ChannelHandlerContext context, Runnable task) {
-        if (context.executor().inEventLoop()) {
-            task.run();
-        } else {
-            context.executor().execute(task);
-        }
-    }
-
-    private CompletableFuture<? extends @Nullable ApiMessage> answer(Exchange exchange) {
-        Api api = exchange.api;
-        short version = exchange.version;
-        ByteBufferAccessor bytes = new ByteBufferAccessor(exchange.frame.body().duplicate());
-        RequestHeaderData header = new RequestHeaderData(bytes, api.requestHeaderVersion(version));
-        ApiMessage request = api.reader().apply(bytes, version);
-        String client = header.clientId() == null ? "" : header.clientId();
-        return api.handler().answer(request, new Call(version, client, login, unstored, gaps, exchange.held));
-    }
-
-    /** Sends the completed responses, in the order of the requests. */
-    private void send(ChannelHandlerContext context) {
-        Exchange first = running.peek();
-        while (!isClosed && first != null && first.response != null && first.response.isDone()) {
-            running.remove();
-            first.frame.grant().close();
-            if (first.response.isCompletedExceptionally()) {
-                first.release();
-                failed(context, first.api, first.response.handle((v, e) -> e).join());
-                return;
-            }
-            ApiMessage response = first.response.join();
-            try {
-                if (response == null) {
-                    first.release();
-                } else {
-                    write(context, first, response);
-                }
-            } catch (RuntimeException e) {
-                first.release();
-                LOG.error("A response of API {} cannot be written in version {}", first.api.key(), first.version, e);
-                refuse(context, "the response cannot be written; the broker's log has the reason");
-                return;
-            }
-            if (login.hasFailed()) {
-                return;
-            }
-            first = running.peek();
-        }
-        proceed(context);
-    }
-
-    /** Closes the connection after a request without a response. Clients then repeat it on another connection. */
-    private static void failed(ChannelHandlerContext context, Api api, Throwable failure) {
-        Fault fault = Waiting.faultOf(failure, "");
-        if (failure.getCause() instanceof DisconnectException end) {
-            refuse(context, String.valueOf(end.getMessage()));
-        } else if (fault.code() == ErrorCode.OVERLOADED) {
-            refuse(context, fault.message());
-        } else {
-            LOG.error("A request of API {} failed by a bug", api.key(), failure);
-            refuse(context, "the request failed in the broker; its log has the reason");
-        }
-    }
-
-    private void write(ChannelHandlerContext context, Exchange exchange, ApiMessage response) {
-        List<ByteBuffer> parts = ResponseWriter.frame(
-                exchange.frame.correlationId(),
-                exchange.api.responseHeaderVersion(exchange.version),
-                response,
-                exchange.version);
-        traffic.sent(parts.stream().mapToLong(ByteBuffer::remaining).sum());
-        ResponseChunks chunks = new ResponseChunks(parts);
-        var written = context.channel().writeAndFlush(chunks);
-        written.addListener(done -> exchange.release());
-        if (login.hasFailed()) {
-            traffic.failedLogin();
-            written.addListener(done -> refuse(context, "its login was refused"));
-        }
-        if (!written.isDone()) {
-            watch(context, chunks, written, 0);
-        }
+                || (acceptsMore() && frames.nextApiKey() == Api.PRODUCE && running.size() < MAX_PRODUCES);
     }
 
     /**
-     * Disconnects a client that accepts no data of a response for too long. The response occupies memory that other
-     * clients wait for.
+     * Whether the socket may be read. It is not during most requests, as in Kafka. So a request keeps its connection
+     * open, and the limit of connections also limits the requests of clients that have gone.
      */
-    private void watch(ChannelHandlerContext context, ResponseChunks chunks, Future<?> written, long before) {
-        var unused = context.executor()
+    private boolean acceptsMore() {
+        Exchange last = running.peekLast();
+        return last == null
+                || (last.api().key() == Api.PRODUCE && last.started().isDone());
+    }
+
+    /** Starts a request, and returns the work that this took. */
+    private long run(Frame frame) {
+        if (login.isRaw()) {
+            runRaw(frame);
+            return 0;
+        }
+        Api api = permittedApi(frame);
+        if (api == null) {
+            frame.grant().close();
+            return 0;
+        }
+        services.traffic().received(frame.body().remaining());
+        boolean isServed = api.serves(frame.apiVersion());
+        // The client does not know the supported versions yet: send the response in the oldest version.
+        Exchange exchange = new Exchange(context, api, isServed ? frame.apiVersion() : 0, frame);
+        running.add(exchange);
+        if (isServed) {
+            exchange.start();
+        } else {
+            exchange.answer(ApiVersions.answer(services.apis(), KafkaError.UNSUPPORTED_VERSION));
+        }
+        if (!exchange.started().isDone()) {
+            var unused = exchange.started().thenRun(() -> onLoop(this::proceed));
+        }
+        var unused = exchange.response().whenComplete((response, failure) -> onLoop(this::resumed));
+        return exchange.parsedBytes();
+    }
+
+    /** Returns the API of a request; null if the connection was closed instead. */
+    private @Nullable Api permittedApi(Frame frame) {
+        if (!Api.needsNoLogin(frame.apiKey())) {
+            // A member that has just left its group with its login would otherwise begin to join again.
+            if (!login.isOpen() || login.isRevoked()) {
+                refuse(login.isOpen() ? "its login has ended" : "the client has not logged in, and security is on");
+                return null;
+            }
+            login.used();
+        }
+        Api api = services.apis().get(frame.apiKey());
+        short version = frame.apiVersion();
+        if (api == null || !(api.serves(version) || api.key() == Api.API_VERSIONS)) {
+            services.traffic().refused(String.valueOf(channel.remoteAddress()), frame.apiKey(), version);
+            refuse("API " + frame.apiKey() + " in version " + version + " is not served");
+            return null;
+        }
+        return api;
+    }
+
+    /** Answers a message of a login that has no header, as clients for Kafka 0.10 send it. */
+    private void runRaw(Frame frame) {
+        frame.grant().close();
+        isLoggingIn = true;
+        var unused = login.receive(frame.body().array())
+                .whenComplete((answer, failure) -> onLoop(() -> {
+                    isLoggingIn = false;
+                    if (answer == null) {
+                        refuse("its login was refused");
+                        return;
+                    }
+                    ByteBuf out = channel.alloc().buffer(Integer.BYTES + answer.length);
+                    var unusedWrite =
+                            channel.writeAndFlush(out.writeInt(answer.length).writeBytes(answer));
+                    loginWatch.follow();
+                    proceed();
+                }));
+    }
+
+    /** Sends the completed responses, in the order of the requests. */
+    private void send() {
+        while (!isClosed && !running.isEmpty() && running.getFirst().response().isDone()) {
+            Exchange first = running.remove();
+            try {
+                write(first, first.response().join());
+            } catch (CompletionException e) {
+                first.release();
+                failed(first.api(), e);
+            }
+        }
+    }
+
+    /** Closes the connection after a request without a response. Clients then repeat it on another connection. */
+    private void failed(Api api, CompletionException failure) {
+        Fault fault = Waiting.faultOf(failure, "");
+        Throwable cause = failure.getCause();
+        if (cause instanceof DisconnectException || cause instanceof BadFrameException) {
+            refuse(String.valueOf(cause.getMessage()));
+        } else if (fault.code() == ErrorCode.OVERLOADED) {
+            refuse(fault.message());
+        } else {
+            LOG.error("Unexpected error in a request of API {}", api.key(), failure);
+            refuse("the request failed in the broker; its log has the reason");
+        }
+    }
+
+    private void write(Exchange exchange, List<ByteBuffer> response) {
+        if (response.isEmpty()) {
+            exchange.release();
+            return;
+        }
+        ResponseChunks chunks = new ResponseChunks(response);
+        services.traffic().sent(chunks.length());
+        var written = channel.writeAndFlush(chunks);
+        written.addListener(done -> exchange.release());
+        if (login.hasFailed()) {
+            services.traffic().failedLogin();
+            written.addListener(done -> refuse("its login was refused"));
+        } else {
+            loginWatch.follow();
+        }
+        if (!written.isDone()) {
+            exchange.awaitClient();
+            watch(chunks, written, 0);
+        }
+    }
+
+    /** Disconnects a client that accepts no data of a response for too long, even if no other one waits. */
+    private void watch(ResponseChunks chunks, Future<?> written, long before) {
+        Future<?> timer = channel.eventLoop()
                 .schedule(
                         () -> {
-                            if (written.isDone() || isClosed) {
-                                return;
-                            }
-                            if (chunks.progress() == before
-                                    && !context.channel().isWritable()) {
-                                refuse(
-                                        context,
-                                        "the client took no response for "
-                                                + limits.stallTime().toSeconds() + " s");
+                            if (chunks.progress() == before && !channel.isWritable()) {
+                                refuse("the client read no response for "
+                                        + limits.stallTime().toSeconds() + " s");
                             } else {
-                                watch(context, chunks, written, chunks.progress());
+                                watch(chunks, written, chunks.progress());
                             }
                         },
                         limits.stallTime().toMillis(),
                         TimeUnit.MILLISECONDS);
+        written.addListener(done -> timer.cancel(false));
     }
 
-    private static void refuse(ChannelHandlerContext context, String reason) {
-        LOG.info("The Kafka connection of {} is closed: {}", context.channel().remoteAddress(), reason);
-        var unused = context.close();
+    /** Closes a connection that is idle, or whose client has stopped within a request. Runs periodically. */
+    private void checkIdle() {
+        long quiet = nanos() - activeNanos;
+        long frameTime = limits.frameTime().toNanos();
+        long idleTime = limits.idleTime().toNanos();
+        if (frames.awaitsClient() && running.isEmpty() && quiet >= frameTime) {
+            refuse("the rest of a request did not arrive within "
+                    + limits.frameTime().toSeconds() + " s");
+        } else if (running.isEmpty() && frames.isEmpty() && quiet >= idleTime) {
+            var unused = channel.close();
+        } else {
+            long delay = Math.min(frameTime - quiet % frameTime, idleTime - quiet % idleTime);
+            idleCheck = channel.eventLoop().schedule(this::checkIdle, delay, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private long nanos() {
+        return channel.eventLoop().ticker().nanoTime();
+    }
+
+    private void onLoop(Runnable task) {
+        if (channel.eventLoop().inEventLoop()) {
+            task.run();
+        } else {
+            channel.eventLoop().execute(task);
+        }
+    }
+
+    private void disconnect(String reason) {
+        onLoop(() -> refuse(reason));
+    }
+
+    private void refuse(String reason) {
+        if (!isClosed) {
+            isClosed = true;
+            LOG.info("The Kafka connection of {} is closed: {}", channel.remoteAddress(), reason);
+            var unused = channel.close();
+        }
     }
 
     @Override
-    public void channelInactive(ChannelHandlerContext context) {
+    public void channelInactive(ChannelHandlerContext unused) {
         isClosed = true;
-        if (arrival != null) {
-            arrival.cancel(false);
+        if (idleCheck != null) {
+            idleCheck.cancel(false);
         }
-        if (loginWatch != null) {
-            loginWatch.close();
-        }
+        loginWatch.close();
         frames.close();
-        waiting.forEach(frame -> frame.grant().close());
-        waiting.clear();
-        // Running requests still read the bytes of their frames: release the memory when they end.
-        for (Exchange exchange : running) {
-            if (exchange.response != null) {
-                var unused = exchange.response.whenComplete((value, failure) -> exchange.release());
-            }
-        }
+        unstored.close();
+        running.forEach(Exchange::abandon);
         running.clear();
     }
 
     @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-        LOG.debug("The Kafka connection of {} broke", context.channel().remoteAddress(), failure);
-        var unused = context.close();
+    public void exceptionCaught(ChannelHandlerContext handler, Throwable failure) {
+        LOG.debug("The Kafka connection of {} broke", channel.remoteAddress(), failure);
+        var unused = channel.close();
     }
 }

@@ -1,14 +1,14 @@
 package io.millrace.kafka.wire;
 
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.admission.Grant;
 import java.nio.ByteBuffer;
 
 /**
  * One request as it was received, without its length field.
  *
- * @param grant the memory that the budget granted for it; closed when the request is answered
+ * @param grant its memory; closed when the request is answered
  */
-record Frame(ByteBuffer body, MemoryBudget.Grant grant) {
+record Frame(ByteBuffer body, Grant grant) {
     short apiKey() {
         return body.getShort(0);
     }

@@ -1,13 +1,16 @@
 package io.millrace.kafka.wire;
 
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Apis;
+import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.metrics.Traffic;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.netty.bootstrap.ServerBootstrap;
@@ -20,11 +23,12 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.stream.ChunkedWriteHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /** The server for Kafka clients. A fixed number of threads serves all connections. */
@@ -48,42 +52,45 @@ public final class KafkaServer implements AutoCloseable {
             ClientLogins logins,
             int threads,
             ConnectionLimit connections,
-            int maxFrameBytes,
+            int maxProduceBytes,
+            int maxOtherBytes,
             Duration idleTime,
             Duration stallTime) {}
 
     /**
      * Starts the server, which accepts connections once this method returns.
      *
+     * @param workers parse and handle requests with many elements
      * @throws FaultException PORT_IN_USE
      */
-    public static KafkaServer start(Settings settings, Apis apis, MemoryBudget budget, Traffic traffic) {
+    public static KafkaServer start(
+            Settings settings, Apis apis, Admission admission, Executor workers, Traffic traffic) {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(settings.threads(), NioIoHandler.newFactory());
         ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-        Connection.Limits limits =
-                new Connection.Limits(settings.maxFrameBytes(), FRAME_TIME, settings.idleTime(), settings.stallTime());
+        Connection.Limits limits = new Connection.Limits(
+                settings.maxProduceBytes(),
+                settings.maxOtherBytes(),
+                FRAME_TIME,
+                settings.idleTime(),
+                settings.stallTime());
+        Semaphore unstored = new Semaphore((int) (admission.limitBytes(Lane.PARSED) / UnstoredBatches.BATCH_BYTES));
+        Connection.Services services = new Connection.Services(apis, admission, workers, unstored, traffic);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(loops)
-                .channel(NioServerSocketChannel.class)
+                .channelFactory(() -> new LimitedServerChannel(settings.connections(), settings.logins()::accepted))
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        if (!settings.connections().admit(channel)) {
-                            return;
-                        }
-
                         connections.add(channel);
-                        settings.logins().accepted(channel);
                         settings.tls().accept(channel);
-                        ConnectionLogin login = new ConnectionLogin(
-                                settings.logins(), channel.remoteAddress().getAddress());
+                        InetSocketAddress client = channel.remoteAddress(); // null: it is closed already
+                        ConnectionLogin login =
+                                new ConnectionLogin(settings.logins(), client == null ? null : client.getAddress());
                         channel.pipeline()
-                                .addLast(
-                                        new ChunkedWriteHandler(),
-                                        new Connection(apis, budget, limits, traffic, login));
+                                .addLast(new ChunkedWriteHandler(), new Connection(channel, services, limits, login));
                     }
                 });
         var bound = bootstrap.bind(settings.address()).awaitUninterruptibly();

@@ -3,6 +3,7 @@ package io.millrace.kafka.wire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -23,18 +24,27 @@ final class ResponseWriter extends ByteBufferAccessor {
         this.fields = fields;
     }
 
-    static List<ByteBuffer> frame(int correlationId, short headerVersion, ApiMessage response, short version) {
+    /** A response whose size is known, and for which no memory is allocated yet. */
+    record Sized(int bytes, Supplier<List<ByteBuffer>> writer) {
+        List<ByteBuffer> write() {
+            return writer.get();
+        }
+    }
+
+    static Sized size(int correlationId, short headerVersion, ApiMessage response, short version) {
         ObjectSerializationCache cache = new ObjectSerializationCache();
         ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(correlationId);
         MessageSizeAccumulator size = new MessageSizeAccumulator();
         header.addSize(size, cache, headerVersion);
         response.addSize(size, cache, version);
-        ResponseWriter writer = new ResponseWriter(ByteBuffer.allocate(4 + size.sizeExcludingZeroCopy()));
-        writer.writeInt(size.totalSize());
-        header.write(writer, cache, headerVersion);
-        response.write(writer, cache, version);
-        writer.endPart();
-        return writer.parts;
+        return new Sized(size.totalSize(), () -> {
+            ResponseWriter writer = new ResponseWriter(ByteBuffer.allocate(4 + size.sizeExcludingZeroCopy()));
+            writer.writeInt(size.totalSize());
+            header.write(writer, cache, headerVersion);
+            response.write(writer, cache, version);
+            writer.endPart();
+            return writer.parts;
+        });
     }
 
     @Override

@@ -15,15 +15,8 @@ import org.junit.jupiter.api.Test;
 /** The announced versions beside Kafka's own table. */
 class ApisTest {
     @Test
-    @SuppressWarnings("NullAway") // Handlers use the core only when they answer.
     void versionsAndHeadersAreKafkas() {
-        for (Api api : new Apis(
-                        null,
-                        Stream.of(GroupApis.all(null, null), SecurityApis.all(null))
-                                .flatMap(List::stream)
-                                .toList())
-                .served(Formats.NEWEST)
-                .values()) {
+        for (Api api : ServedApis.all()) {
             ApiKeys kafkas = ApiKeys.forId(api.key());
             assertThat(api.highest()).as(kafkas.name).isLessThanOrEqualTo(kafkas.latestVersion());
             for (short version = api.lowest(); version <= api.highest(); version++) {

@@ -1,7 +1,7 @@
 package io.millrace.kafka.api.call;
 
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.core.MemoryBudget.Grant;
+import io.millrace.broker.admission.Grant;
 import io.millrace.kafka.security.ConnectionLogin;
 import java.util.Queue;
 

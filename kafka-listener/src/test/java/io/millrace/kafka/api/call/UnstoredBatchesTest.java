@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 
 class UnstoredBatchesTest {
     private static final String TOPIC = "t";
 
-    private final UnstoredBatches unstored = new UnstoredBatches();
+    private final Semaphore quota = new Semaphore(10);
+    private final UnstoredBatches unstored = new UnstoredBatches(quota);
 
     private static BatchHeader batch(int epoch, int sequence) {
         BatchBuilder records = new BatchBuilder(16);
@@ -51,6 +53,21 @@ class UnstoredBatchesTest {
         unstored.stored(TOPIC, 0, batch(0, 20));
         assertThat(send(22)).isFalse();
         assertThat(send(21)).isTrue();
+    }
+
+    @Test
+    void beyondTheQuotaNoBatchCountsAsTheFirst() {
+        for (int partition = 0; partition < 74; partition++) {
+            assertThat(unstored.send(TOPIC, partition, batch(0, 5))).isTrue();
+        }
+        assertThat(quota.availablePermits()).isZero();
+        unstored.stored(TOPIC, 0, batch(0, 5));
+        assertThat(unstored.send(TOPIC, 74, batch(0, 5))).isTrue();
+        assertThat(unstored.send(TOPIC, 75, batch(0, 5))).isFalse();
+        assertThat(quota.availablePermits()).isEqualTo(10);
+        assertThat(unstored.send(TOPIC, 75, batch(0, 6)))
+                .as("behind a batch that was not recorded")
+                .isFalse();
     }
 
     @Test
