@@ -535,7 +535,8 @@ public final class Broker implements AutoCloseable {
                         isEverywhere ? new InetSocketAddress(InetAddress.getLoopbackAddress(), grpc.port()) : bound,
                         view::image,
                         tls.peers()));
-        return new Console(grpc.methods(), channels, parts.pool("console", CONSOLE_THREADS));
+        return new Console(
+                grpc.methods(), channels, config.listen().consoleHosts(), parts.pool("console", CONSOLE_THREADS));
     }
 
     private void sample(Core core, Metrics metrics, History history, ScheduledExecutorService timers) {

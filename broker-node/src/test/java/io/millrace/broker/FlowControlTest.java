@@ -85,13 +85,16 @@ final class FlowControlTest {
     void aStalledConsumerGivesWayOnceOthersNeedTheMemory() throws Exception {
         try (TestBroker broker = tight()) {
             List<StalledFetches> stalled =
-                    Stream.generate(() -> stalled(broker)).limit(4).toList();
-            stalled.forEach(FlowControlTest::askForAll);
+                    Stream.generate(() -> stalled(broker)).limit(6).toList();
+            askForAll(stalled.get(0));
             await().during(Duration.ofSeconds(1))
                     .atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(figure(broker, "millrace_inflight_bytes{lane=\"read\"}"))
-                            .isGreaterThan(3.0 * BATCH_BYTES));
+                            .isGreaterThan(0.5 * BATCH_BYTES));
             assertThat(stalled).as("nobody else reads").noneMatch(one -> one.failure.isDone());
+
+            stalled.stream().skip(1).forEach(FlowControlTest::askForAll);
+            await().atMost(PATIENCE).until(() -> stalled.stream().anyMatch(one -> one.failure.isDone()));
 
             assertThat(ProduceFetchTest.fetchOne(broker, "big", 0, 3)
                             .getBatches()
@@ -120,7 +123,7 @@ final class FlowControlTest {
                     Stream.generate(() -> new Subscriber(broker)).limit(6).toList();
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(figure(broker, "millrace_inflight_bytes{lane=\"read\"}"))
-                            .isGreaterThan(3.0 * BATCH_BYTES));
+                            .isGreaterThan(0.5 * BATCH_BYTES));
 
             assertThat(ProduceFetchTest.fetchOne(broker, "big", 0, 3)
                             .getBatches()
@@ -138,7 +141,7 @@ final class FlowControlTest {
         }
     }
 
-    /** A broker with memory for about four answers, and the records for them. */
+    /** A broker with memory for about three answers, and the records for them. */
     private TestBroker tight() {
         TestBroker broker = TestBroker.start(directory, "limits.bytes-in-flight=8MiB", "limits.stall-time=300ms");
         broker.createTopic("big", 1);

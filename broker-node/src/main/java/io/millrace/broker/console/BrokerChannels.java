@@ -16,11 +16,17 @@ public final class BrokerChannels implements AutoCloseable {
     /** Maximum size of an answer, which may list tens of thousands of partitions. */
     private static final int MOST_BYTES = 64 << 20;
 
+    /** The bytes of one call that may arrive while its HTTP client takes nothing. */
+    private static final int WINDOW_BYTES = 64 << 10;
+
     private final int self;
     private final InetSocketAddress here;
     private final Supplier<ClusterImage> image;
     private final PeerTls tls;
-    private final Map<InetSocketAddress, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final Map<Way, ManagedChannel> channels = new ConcurrentHashMap<>();
+
+    /** A broker limits the calls of a connection. Streams have their own, so that stalled ones block no other calls. */
+    private record Way(InetSocketAddress address, boolean isStream) {}
 
     /**
      * @param self id of this broker
@@ -35,26 +41,28 @@ public final class BrokerChannels implements AutoCloseable {
 
     /** Returns the connection to a broker; null: there is no such broker. */
     @Nullable
-    ManagedChannel to(int broker) {
+    ManagedChannel to(int broker, boolean isStream) {
         BrokerEntry entry = image.get().brokers().get(broker);
         BrokerEntry.Listener client = entry == null ? null : entry.client();
         if (broker == self) {
-            return here();
+            return here(isStream);
         }
         return client == null
                 ? null
-                : channel(broker, InetSocketAddress.createUnresolved(client.host(), client.port()));
+                : channel(broker, InetSocketAddress.createUnresolved(client.host(), client.port()), isStream);
     }
 
-    ManagedChannel here() {
-        return channel(self, here);
+    ManagedChannel here(boolean isStream) {
+        return channel(self, here, isStream);
     }
 
-    private ManagedChannel channel(int broker, InetSocketAddress address) {
+    private ManagedChannel channel(int broker, InetSocketAddress address, boolean isStream) {
         return channels.computeIfAbsent(
-                address,
+                new Way(address, isStream),
                 any -> tls.secure(NettyChannelBuilder.forAddress(address.getHostString(), address.getPort()), broker)
                         .maxInboundMessageSize(MOST_BYTES)
+                        .flowControlWindow(WINDOW_BYTES)
+                        .disableRetry() // it would keep a copy of each request
                         .build());
     }
 

@@ -1,23 +1,25 @@
 package io.millrace.broker.console;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.util.JsonFormat;
 import io.grpc.Channel;
+import io.grpc.Metadata;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.PublicMethods;
-import io.millrace.error.Fault;
-import io.millrace.error.FaultCodec;
+import io.millrace.broker.rpc.call.Callers;
+import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.error.FaultException;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.ErrorCode;
-import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.LoginRequest;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -38,6 +40,10 @@ public final class Console implements Consumer<HttpCall> {
     private static final String LOGIN = AccessServiceGrpc.getLoginMethod().getFullMethodName();
     private static final String LOGOUT = AccessServiceGrpc.getLogoutMethod().getFullMethodName();
 
+    private static final String WHO_AM_I = AccessServiceGrpc.getWhoAmIMethod().getFullMethodName();
+    private static final Metadata.Key<String> FORWARD =
+            Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER);
+
     /** The console's pages send this header with each call. Pages of other sites cannot. */
     private static final String PAGE = "Millrace-Console";
 
@@ -48,16 +54,25 @@ public final class Console implements Consumer<HttpCall> {
     private final BrokerChannels brokers;
     private final Executor executor;
     private final Sessions sessions;
+    private final JsonRequests requests;
+    private final JsonCall.Shared shared;
+    private final String consoleKey;
+    private final List<String> hosts;
 
     /**
      * @param api what the broker serves
-     * @param executor runs calls, which block
+     * @param hosts the setting {@code http.console-hosts}
+     * @param executor checks logins, parses and prints
      */
-    public Console(PublicMethods api, BrokerChannels brokers, Executor executor) {
+    public Console(PublicMethods api, BrokerChannels brokers, List<String> hosts, Executor executor) {
         this.calls = new JsonCalls(api.all());
         this.sessions = new Sessions(api.logins(), new SecureRandom());
         this.brokers = brokers;
         this.executor = executor;
+        this.requests = new JsonRequests(api.admission(), executor);
+        this.shared = new JsonCall.Shared(api.admission(), sessions, executor);
+        this.consoleKey = api.consoleKey();
+        this.hosts = List.copyOf(hosts);
     }
 
     /** Answers a request on the executor's threads. */
@@ -74,16 +89,26 @@ public final class Console implements Consumer<HttpCall> {
     private void answerOrAbort(HttpCall exchange) {
         try {
             answer(exchange);
-        } catch (IOException e) {
-            LOG.debug("A browser did not take its answer: {}", e.getMessage());
-            exchange.abort();
         } catch (RuntimeException e) {
-            LOG.error("The console failed by a bug", e);
-            exchange.abort();
+            fail(exchange, e);
         }
     }
 
-    private void answer(HttpCall exchange) throws IOException {
+    private static void fail(HttpCall exchange, Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (cause instanceof FaultException e) {
+            JsonAnswers.refuse(exchange, JsonAnswers.error(e.fault()));
+            return;
+        }
+        if (cause instanceof IOException || cause instanceof RejectedExecutionException) {
+            LOG.debug("An HTTP request was not read: {}", cause.toString());
+        } else {
+            LOG.error("The console failed by a bug", failure);
+        }
+        exchange.abort();
+    }
+
+    private void answer(HttpCall exchange) {
         // Prevents scripts in records from running, and other pages from showing the console in a frame.
         exchange.set(
                 "Content-Security-Policy",
@@ -105,7 +130,7 @@ public final class Console implements Consumer<HttpCall> {
                     ? Visitors.refusalOfCall(visit, exchange.isSecured(), exchange.header(PAGE) != null)
                     : null; // the pages are public
         } else {
-            refusal = Visitors.refusal(visit, exchange.localPort());
+            refusal = Visitors.refusal(visit, exchange.localPort(), hosts);
         }
         if (refusal != null) {
             send(exchange, 403, "text/plain; charset=utf-8", refusal);
@@ -116,60 +141,65 @@ public final class Console implements Consumer<HttpCall> {
         }
     }
 
-    private static void page(HttpCall exchange, String path) throws IOException {
+    private static void page(HttpCall exchange, String path) {
         Pages.Page page = Pages.at(path);
         if (!exchange.method().equals("GET")) {
             send(exchange, 405, "text/plain; charset=utf-8", "GET only.\n");
         } else if (page == null) {
             send(exchange, 404, "text/plain; charset=utf-8", "There is no such page. The console is at / .\n");
         } else {
-            send(exchange, 200, page.type(), page.content());
+            exchange.answer(200, page.type(), page.content());
         }
     }
 
-    private void call(HttpCall exchange, String method) throws IOException {
+    private void call(HttpCall exchange, String name) {
         String type = exchange.header("Content-Type");
         if (!exchange.method().equals("POST") || type == null || !type.startsWith("application/json")) {
             refuse(exchange, 405, "Calls are sent by POST, as application/json.");
             return;
         }
-        if (!calls.has(method)) {
-            refuse(exchange, 404, "There is no method " + method + " with a single request.");
+        JsonCalls.Method method = calls.find(name);
+        if (method == null) {
+            refuse(exchange, 404, "There is no method " + name + " with a single request.");
             return;
         }
         boolean isPage = exchange.header(PAGE) != null;
-        if (isPage && method.equals(LOGIN)) {
-            begin(exchange);
+        if (isPage && name.equals(LOGIN)) {
+            Caller anonymous = Caller.anonymous(exchange.remote().getAddress().getHostAddress());
+            then(exchange, requests.read(exchange, anonymous, true, method.request()), login -> begin(exchange, login));
             return;
         }
-        Caller caller;
-        try {
-            caller = in(exchange.header(NAMESPACE), sessions.caller(exchange, isPage));
-        } catch (FaultException e) {
-            refuse(exchange, e.fault());
-            return;
-        }
-        if (isPage && method.equals(LOGOUT)) {
+        Caller caller = in(exchange.header(NAMESPACE), sessions.caller(exchange, isPage));
+        if (isPage && name.equals(LOGOUT)) {
             sessions.end(exchange, caller);
-            send(exchange, 200, "application/json", "{}");
+            send(exchange, 200, JsonAnswers.TYPE, "{}");
             return;
         }
-        Channel broker = broker(exchange.header("Millrace-Broker"));
+        boolean lacksLogin = sessions.isRequired() && caller.user().isEmpty();
+        if (lacksLogin && !name.equals(LOGIN) && !name.equals(WHO_AM_I)) {
+            throw Callers.loginRequired();
+        }
+        Channel broker = broker(exchange.header("Millrace-Broker"), method.isStream());
         if (broker == null) {
             refuse(exchange, 400, "The header Millrace-Broker names no broker of the cluster.");
             return;
         }
-        Answer answer = new Answer(exchange, calls.isStream(method));
-        JsonCalls.Sink whileLoggedIn = json -> {
-            sessions.requireValid(caller);
-            answer.take(json);
-        };
-        String request = new String(exchange.body(), StandardCharsets.UTF_8);
-        try {
-            answer.end(calls.call(method, broker, caller, request, calls.isStream(method) ? whileLoggedIn : answer));
-        } catch (FaultException e) {
-            answer.end(new FaultCodec(0).encode(e.fault()));
-        }
+        Metadata headers = new Metadata();
+        headers.put(FORWARD, "true"); // a browser can reach only this broker
+        headers.put(Transport.CONSOLE, consoleKey);
+        then(
+                exchange,
+                requests.read(exchange, caller, lacksLogin, method.request()),
+                request -> new JsonCall(exchange, method, caller, broker, shared).start(request, headers));
+    }
+
+    /** Continues with the result of a step, or answers with the failure of either. */
+    private static <V> void then(HttpCall exchange, CompletableFuture<V> step, Consumer<V> next) {
+        var unused = step.thenAccept(next).whenComplete((done, failure) -> {
+            if (failure != null) {
+                fail(exchange, failure);
+            }
+        });
     }
 
     /** Returns the caller in the requested namespace. The broker that answers checks whether the caller may use it. */
@@ -178,112 +208,43 @@ public final class Console implements Consumer<HttpCall> {
     }
 
     /** Answers once the password is checked, and needs no thread until then. The page receives no token. */
-    private void begin(HttpCall exchange) throws IOException {
-        LoginRequest.Builder request = LoginRequest.newBuilder();
+    private void begin(HttpCall exchange, byte[] login) {
+        LoginRequest request;
         try {
-            JsonFormat.parser().merge(new String(exchange.body(), StandardCharsets.UTF_8), request);
+            request = LoginRequest.parseFrom(login);
         } catch (InvalidProtocolBufferException e) {
-            refuse(exchange, 400, "The request cannot be read.");
-            return;
+            throw new IllegalStateException("protobuf cannot parse what it has written", e);
         }
         var unused = sessions.begin(exchange, request.getUser(), request.getPassword())
                 .whenComplete((done, failure) -> {
-                    try {
-                        if (failure == null) {
-                            send(exchange, 200, "application/json", "{}");
-                        } else {
-                            refuse(exchange, Waiting.faultOf(failure, ""));
-                        }
-                    } catch (IOException e) {
-                        LOG.debug("A browser did not take its answer: {}", e.getMessage());
-                        exchange.abort();
+                    if (failure == null) {
+                        send(exchange, 200, JsonAnswers.TYPE, "{}");
+                    } else {
+                        JsonAnswers.refuse(exchange, JsonAnswers.error(Waiting.faultOf(failure, "")));
                     }
                 });
     }
 
-    private void refuse(HttpCall exchange, Fault fault) throws IOException {
-        ErrorDetail error = new FaultCodec(0).encode(fault);
-        send(exchange, Answer.status(error.getCode()), "application/json", calls.print(error));
-    }
-
     /** Returns the connection to the selected broker; null: there is no such broker. */
-    private @Nullable Channel broker(@Nullable String id) {
+    private @Nullable Channel broker(@Nullable String id, boolean isStream) {
         if (id == null) {
-            return brokers.here();
+            return brokers.here(isStream);
         }
         try {
-            return brokers.to(Integer.parseInt(id));
+            return brokers.to(Integer.parseInt(id), isStream);
         } catch (NumberFormatException e) {
             return null;
         }
     }
 
-    private void refuse(HttpCall exchange, int status, String message) throws IOException {
-        send(exchange, status, "application/json", calls.print(JsonCalls.error(ErrorCode.INVALID_REQUEST, message)));
+    private static void refuse(HttpCall exchange, int status, String message) {
+        exchange.answer(
+                status,
+                JsonAnswers.TYPE,
+                JsonAnswers.printError(JsonAnswers.error(ErrorCode.INVALID_REQUEST, message)));
     }
 
-    private static void send(HttpCall exchange, int status, String type, String text) throws IOException {
-        send(exchange, status, type, text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static void send(HttpCall exchange, int status, String type, byte[] content) throws IOException {
-        exchange.answer(status, type, content);
-    }
-
-    /** Writes the answers of a call. The HTTP status is sent with the first answer, or with an error before it. */
-    private final class Answer implements JsonCalls.Sink {
-        private final HttpCall exchange;
-        private final boolean isStream;
-        private boolean isBegun;
-
-        private Answer(HttpCall exchange, boolean isStream) {
-            this.exchange = exchange;
-            this.isStream = isStream;
-        }
-
-        @Override
-        public void take(String json) throws IOException {
-            if (isStream) {
-                begin();
-                line(json);
-            } else {
-                isBegun = true;
-                send(exchange, 200, "application/json", json);
-            }
-        }
-
-        private void begin() {
-            if (!isBegun) {
-                isBegun = true;
-                exchange.begin(200, "application/x-ndjson");
-            }
-        }
-
-        private void line(String json) throws IOException {
-            exchange.write((json + "\n").getBytes(StandardCharsets.UTF_8));
-        }
-
-        private void end(@Nullable ErrorDetail error) throws IOException {
-            if (error != null && !isBegun) {
-                send(exchange, status(error.getCode()), "application/json", calls.print(error));
-            } else if (isStream) {
-                begin(); // the stream may have had no answers
-                if (error != null) {
-                    line(calls.print(error));
-                }
-                exchange.end();
-            }
-        }
-
-        private static int status(ErrorCode code) {
-            if (code == ErrorCode.UNAUTHENTICATED) {
-                return 401;
-            }
-            if (code == ErrorCode.NOT_AUTHORIZED) {
-                return 403;
-            }
-            int number = code.getNumber();
-            return number >= ErrorCode.NOT_LEADER_VALUE && number < ErrorCode.PORT_IN_USE_VALUE ? 503 : 400;
-        }
+    private static void send(HttpCall exchange, int status, String type, String text) {
+        exchange.answer(status, type, ByteString.copyFromUtf8(text));
     }
 }

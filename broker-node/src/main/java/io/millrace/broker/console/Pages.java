@@ -1,5 +1,6 @@
 package io.millrace.broker.console;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -20,7 +21,7 @@ final class Pages {
 
     private Pages() {}
 
-    record Page(String type, byte[] content) {}
+    record Page(String type, ByteString content) {}
 
     /** Returns the file for a path; null: there is none. */
     static @Nullable Page at(String path) {
@@ -29,7 +30,7 @@ final class Pages {
             return null;
         }
         try (InputStream file = Pages.class.getResourceAsStream("web/" + name.group(1))) {
-            return file == null ? null : new Page(TYPES.getOrDefault(name.group(2), ""), file.readAllBytes());
+            return file == null ? null : new Page(TYPES.getOrDefault(name.group(2), ""), ByteString.readFrom(file));
         } catch (IOException e) {
             throw new IllegalStateException("a file of the console cannot be read", e);
         }

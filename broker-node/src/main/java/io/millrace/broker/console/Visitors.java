@@ -1,12 +1,13 @@
 package io.millrace.broker.console;
 
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which requests may use the console. Where the broker requires no logins, only users on its own machine have
- * access. Pages of other sites in the users' browsers never have any. Pure.
+ * access, unless {@code http.console-hosts} is set. Pages of other sites in the users' browsers never have any. Pure.
  */
 final class Visitors {
     /** Headers that proxies add to forwarded requests. */
@@ -14,6 +15,9 @@ final class Visitors {
             Set.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-IP", "Via");
 
     private static final Set<String> OWN_NAMES = Set.of("localhost", "127.0.0.1", "[::1]");
+
+    private static final String HOW_TO_OPEN =
+            "Or list the console's host names in http.console-hosts, if all who reach this port may have full access.\n";
 
     /**
      * The origin of a request.
@@ -48,29 +52,39 @@ final class Visitors {
                 : "Pages of other sites may not use the console. A proxy must leave the header Host as it is.\n";
     }
 
-    /** Returns why a request is refused where the broker requires no logins, and what the user can do; null: allowed. */
-    static @Nullable String refusal(Visit visit, int port) {
-        if (!visit.address().isLoopbackAddress()) {
+    /**
+     * Returns why a request is refused where the broker requires no logins, and what the user can do; null: allowed.
+     *
+     * @param hosts the setting {@code http.console-hosts}
+     */
+    static @Nullable String refusal(Visit visit, int port, List<String> hosts) {
+        if (hosts.isEmpty() && !visit.address().isLoopbackAddress()) {
             return "The console answers only to browsers on the broker's own machine, because it requires"
                     + " no login. From another one, open a tunnel, and then http://localhost:" + port
                     + "/ :\n\n"
-                    + "    ssh -L " + port + ":127.0.0.1:" + port + " THIS_MACHINE\n";
+                    + "    ssh -L " + port + ":127.0.0.1:" + port + " THIS_MACHINE\n\n" + HOW_TO_OPEN;
         }
-        if (visit.isProxied()) {
+        if (hosts.isEmpty() && visit.isProxied()) {
             return "The console does not answer through a proxy: every client of the proxy could use it, because"
                     + " it requires no login. Open a tunnel to this machine (ssh -L), and then"
                     + " http://localhost:" + port
-                    + "/ .\n";
+                    + "/ . " + HOW_TO_OPEN;
         }
         String host = visit.host();
         // Another name that resolves to this machine may be DNS rebinding: a foreign page pretends to have our origin.
-        if (host == null || !OWN_NAMES.contains(host.replaceFirst(":[0-9]+$", ""))) {
-            return "Open the console as http://localhost:" + port + "/ ; it does not answer to other names.\n";
+        if (host == null || !isAllowed(host.replaceFirst(":[0-9]+$", ""), hosts)) {
+            return "Open the console as http://localhost:" + port
+                    + "/ ; it does not answer to other names, except those in http.console-hosts.\n";
         }
         boolean isOther = visit.origin() != null
                 && !visit.origin().equals("http://" + host)
                 && !visit.origin().equals("https://" + host);
         return isOther || isFromOther(visit) ? "Pages of other sites may not use the console.\n" : null;
+    }
+
+    private static boolean isAllowed(String name, List<String> hosts) {
+        return OWN_NAMES.contains(name)
+                || hosts.stream().anyMatch(host -> host.equals("*") || host.equalsIgnoreCase(name));
     }
 
     private static boolean isFromOther(Visit visit) {

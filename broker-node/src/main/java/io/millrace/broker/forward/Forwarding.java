@@ -58,18 +58,18 @@ public final class Forwarding implements AutoCloseable {
             List<SplitReading.Share> shares = new ArrayList<>();
             Context call = Context.current(); // the shares are read on other threads, too
             byLeader.forEach((broker, parts) -> shares.add(new SplitReading.Share(
-                    parts, share -> Origin.within(call, () -> at(broker, share, here)))));
+                    parts, share -> Origin.within(call, () -> at(broker, share, share.getMaxBytes(), here)))));
             return new SplitReading(request, maxBytes, shares);
         }
         int only =
                 byLeader.isEmpty() ? Leaders.HERE : byLeader.keySet().iterator().next();
-        return at(only, request, here);
+        return at(only, request, maxBytes, here);
     }
 
-    private Reading at(int broker, FetchRequest request, Function<FetchRequest, Reading> here) {
+    private Reading at(int broker, FetchRequest request, int maxBytes, Function<FetchRequest, Reading> here) {
         return broker == Leaders.HERE
                 ? here.apply(request)
-                : new RemoteReading(broker, request, leaders, outcomes, traffic);
+                : new RemoteReading(broker, request, maxBytes, leaders, outcomes, traffic);
     }
 
     /** Executes a unary call, with each part at its leader. Blocks for up to the deadline. */

@@ -66,7 +66,10 @@ public final class Origin extends CallCredentials {
     }
 
     private static byte[] encode(Caller caller) {
-        OnBehalf.Builder client = OnBehalf.newBuilder().setUser(caller.user()).setAddress(caller.address());
+        OnBehalf.Builder client = OnBehalf.newBuilder()
+                .setUser(caller.user())
+                .setAddress(caller.address())
+                .setToken(caller.login().token());
         if (caller.login().credential() instanceof Credential.OfClaims claims) {
             client.setClaims(
                     IdentityClaims.newBuilder().addAllRoles(claims.roles()).setAdministrator(claims.isAdministrator()));
@@ -90,7 +93,7 @@ public final class Origin extends CallCredentials {
                                 Set.copyOf(client.getClaims().getRolesList()),
                                 client.getClaims().getAdministrator(),
                                 Long.MAX_VALUE)
-                        : new Credential.Checked());
+                        : new Credential.Checked(client.getToken()));
     }
 
     /** Runs a task in the context of a call, whose caller and origin it needs, on any thread. */

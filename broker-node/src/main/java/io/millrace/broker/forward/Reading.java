@@ -1,5 +1,6 @@
 package io.millrace.broker.forward;
 
+import io.grpc.Metadata;
 import io.millrace.v1.FetchResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,25 @@ import org.jspecify.annotations.Nullable;
  * blocks.
  */
 public interface Reading {
+    /** The response header with the size of a Fetch stream's first response. Older brokers do not send it. */
+    Metadata.Key<String> RESPONSE_BYTES = Metadata.Key.of("millrace-response-bytes", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** The failure of a read whose first batch is larger than allowed. Nothing was read, and the reading has ended. */
+    final class TooLarge extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        private final int neededBytes;
+
+        public TooLarge(int neededBytes) {
+            super(null, null, false, false);
+            this.neededBytes = neededBytes;
+        }
+
+        public int neededBytes() {
+            return neededBytes;
+        }
+    }
+
     /**
      * Starts the wait; called once. {@code onReadable} runs when {@link #read} may be called: on any thread, perhaps
      * before this returns.
@@ -18,8 +38,13 @@ public interface Reading {
     /**
      * Reads the available records. Null: there are none yet, and the reading waits again; {@code onReadable} then runs
      * once more. The parts have the numbers of the request. The caller sets the request's id.
+     *
+     * @param allowedBytes the memory for batches, at least {@link #remoteBytes}. The read may fail with {@link TooLarge}
      */
-    CompletableFuture<@Nullable FetchResponse> read();
+    CompletableFuture<@Nullable FetchResponse> read(int allowedBytes);
+
+    /** Returns the size of the answers that other brokers have ready, once the reading is readable. */
+    int remoteBytes();
 
     /**
      * Releases resources at other brokers until the next read. Called when the reading is readable, but has to wait for

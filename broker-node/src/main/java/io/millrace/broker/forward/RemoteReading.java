@@ -1,5 +1,6 @@
 package io.millrace.broker.forward;
 
+import com.google.common.primitives.Ints;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -11,18 +12,20 @@ import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.FetchServiceGrpc;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fetch that another broker answers, in a call of its own. The call's headers signal that there is an answer. Its
+ * A fetch that another broker answers, in a call of its own. The call's headers signal that there is an answer, and its size. Its
  * bytes are read from the network only when they are requested, and until then the leader holds them. If that may take
  * long, the call is cancelled, and repeated when its turn has come. Thread safe.
  */
 final class RemoteReading implements Reading {
     private final int broker;
     private final FetchRequest request;
+    private final int maxBytes;
     private final @Nullable Origin origin = Origin.current();
     private final Leaders leaders;
     private final Outcomes outcomes;
@@ -31,6 +34,7 @@ final class RemoteReading implements Reading {
     private final CompletableFuture<@Nullable FetchResponse> answer = new CompletableFuture<>();
     private final Object lock = new Object();
     private volatile @Nullable Runnable onReadable;
+    private volatile int announcedBytes;
 
     @GuardedBy("lock")
     private @Nullable Attempt current;
@@ -41,9 +45,10 @@ final class RemoteReading implements Reading {
     @GuardedBy("lock")
     private boolean isUnwanted;
 
-    RemoteReading(int broker, FetchRequest request, Leaders leaders, Outcomes outcomes, Traffic traffic) {
+    RemoteReading(int broker, FetchRequest request, int maxBytes, Leaders leaders, Outcomes outcomes, Traffic traffic) {
         this.broker = broker;
         this.request = request;
+        this.maxBytes = maxBytes;
         this.leaders = leaders;
         this.outcomes = outcomes;
         this.traffic = traffic;
@@ -71,7 +76,7 @@ final class RemoteReading implements Reading {
     }
 
     @Override
-    public CompletableFuture<@Nullable FetchResponse> read() {
+    public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
         Attempt attempt;
         synchronized (lock) {
             isAsked = true;
@@ -81,9 +86,17 @@ final class RemoteReading implements Reading {
             attempt.ask();
         } else if (!answer.isDone()) {
             // The call was cancelled by rest().
-            begin(request.toBuilder().setMaxWaitMillis(0).build());
+            begin(request.toBuilder()
+                    .setMaxWaitMillis(0)
+                    .setMaxBytes(Math.min(maxBytes, allowedBytes))
+                    .build());
         }
         return answer;
+    }
+
+    @Override
+    public int remoteBytes() {
+        return announcedBytes;
     }
 
     @Override
@@ -202,6 +215,8 @@ final class RemoteReading implements Reading {
         @Override
         public void onHeaders(Metadata headers) {
             if (!isDropped) {
+                Integer announced = Ints.tryParse(Objects.toString(headers.get(RESPONSE_BYTES), ""));
+                announcedBytes = announced == null ? maxBytes : announced;
                 becomeReadable();
             }
         }

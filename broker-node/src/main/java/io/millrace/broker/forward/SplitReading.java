@@ -1,5 +1,6 @@
 package io.millrace.broker.forward;
 
+import com.google.common.primitives.Ints;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -107,7 +108,8 @@ final class SplitReading implements Reading {
     }
 
     @Override
-    public CompletableFuture<@Nullable FetchResponse> read() {
+    public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
+        int localBytes = Math.max(1, allowedBytes - remoteBytes());
         List<Integer> chosen;
         List<Reading> all;
         boolean isLast;
@@ -121,8 +123,10 @@ final class SplitReading implements Reading {
                 all.get(i).abandon();
             }
         }
-        List<CompletableFuture<@Nullable FetchResponse>> answers =
-                chosen.stream().map(index -> all.get(index).read()).toList();
+        List<CompletableFuture<@Nullable FetchResponse>> answers = chosen.stream()
+                .map(all::get)
+                .map(share -> share.read(share.remoteBytes() + localBytes))
+                .toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(nothing -> answer(chosen, answers, isLast));
     }
@@ -146,6 +150,11 @@ final class SplitReading implements Reading {
         }
         results.sort(Comparator.comparingInt(FetchResult::getPart));
         return FetchResponse.newBuilder().addAllResults(results).build();
+    }
+
+    @Override
+    public int remoteBytes() {
+        return Ints.saturatedCast(now().stream().mapToLong(Reading::remoteBytes).sum());
     }
 
     @Override

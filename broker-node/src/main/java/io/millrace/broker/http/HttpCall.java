@@ -1,14 +1,17 @@
 package io.millrace.broker.http;
 
+import com.google.protobuf.ByteString;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.net.PendingLogins;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
-import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -18,46 +21,47 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
-import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that came completely, and its answer: either {@link #answer}, or {@link #begin}, any number of {@link #write}, and {@link #end}. One thread at a time. The connection's own thread may
- * give short answers only: longer ones wait until the caller has taken them, piece by piece.
+ * A request, and its answer: either {@link #answer}, or {@link #begin}, any number of {@link #write}, and {@link #end}.
+ * No method blocks. An answer goes to the socket piece by piece, and the connection is closed if the client takes nothing
+ * for 30 seconds. Used by one thread at a time.
  */
 public final class HttpCall {
-    private static final int PIECE_BYTES = 64 << 10;
+    /** The reason for a refusal when a {@link #hold} fails. */
+    public static final String OVERLOADED =
+            "The requests and answers of other HTTP clients use all memory for them. Try again.";
+
+    private static final int PIECE_BYTES = Admission.SMALL_BYTES;
     private static final long PATIENCE_SECONDS = 30;
 
     private final Channel channel;
+    private final RequestReader.Request incoming;
     private final HttpRequest request;
-    private final byte[] body;
     private final InetSocketAddress remote;
+    private final ConnectionBuffers.Account buffers;
     private final PendingLogins pending;
-    private final Runnable onEnd;
     private final HttpHeaders headers = new DefaultHttpHeaders();
 
     /** The connection stays for the next request. */
     private boolean isKept;
 
     HttpCall(
-            Channel channel,
-            HttpRequest request,
-            byte[] body,
-            InetSocketAddress remote,
-            PendingLogins pending,
-            Runnable onEnd) {
+            Channel channel, RequestReader.Request incoming, ConnectionBuffers.Account buffers, PendingLogins pending) {
         this.channel = channel;
-        this.request = request;
-        this.body = body;
-        this.remote = remote;
+        this.incoming = incoming;
+        this.request = incoming.head();
+        this.remote = (InetSocketAddress) channel.remoteAddress();
+        this.buffers = buffers;
         this.pending = pending;
-        this.onEnd = onEnd;
         this.isKept = HttpUtil.isKeepAlive(request);
     }
 
@@ -80,8 +84,22 @@ public final class HttpCall {
         return request.headers().get(name);
     }
 
-    public byte[] body() {
-        return body;
+    /** Whether the body is larger than a client without a login may send. */
+    public boolean isLarge() {
+        return incoming.isLarge();
+    }
+
+    /**
+     * Reads the body on behalf of a caller. The future completes on the connection's thread, and its receiver closes the
+     * body. It fails with an {@link java.io.IOException} if the connection is closed.
+     */
+    public CompletableFuture<HttpBody> receive(Admission admission, Caller caller) {
+        return incoming.receive(admission, caller);
+    }
+
+    /** Returns a hold for memory of this call that has no grant. The caller closes it. */
+    public ConnectionBuffers.Hold hold() {
+        return buffers.hold(this::abort);
     }
 
     public InetSocketAddress remote() {
@@ -107,25 +125,20 @@ public final class HttpCall {
         headers.set(name, value);
     }
 
-    /** @throws IOException the caller has gone, or does not take the answer */
-    public void answer(int status, String type, byte[] content) throws IOException {
+    /** Sends a whole answer, or status 503 if there is no memory to keep it until the client takes it. */
+    public void answer(int status, String type, ByteString content) {
+        ConnectionBuffers.Hold hold = hold();
+        var unused = hold.tryResize(content.size())
+                ? answerGranted(status, type, content).whenComplete((done, failure) -> hold.close())
+                : answerGranted(503, "text/plain; charset=utf-8", ByteString.copyFromUtf8(OVERLOADED + "\n"));
+    }
+
+    /** Sends a whole answer whose memory the caller has charged. The future is that of {@link #write}. */
+    public CompletableFuture<?> answerGranted(int status, String type, ByteString content) {
         set("Content-Type", type);
-        headers.set(HttpHeaderNames.CONTENT_LENGTH, content.length);
-        boolean isHead = request.method().equals(HttpMethod.HEAD);
-        if (isHead || content.length <= PIECE_BYTES) {
-            var whole = new DefaultFullHttpResponse(
-                    HttpVersion.HTTP_1_1,
-                    HttpResponseStatus.valueOf(status),
-                    isHead ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(content));
-            addHeaders(whole);
-            sent(channel.writeAndFlush(whole));
-            return;
-        }
-        var unusedHead = channel.write(head(status));
-        for (int from = 0; from < content.length; from += PIECE_BYTES) {
-            write(content, from, Math.min(PIECE_BYTES, content.length - from));
-        }
-        end();
+        headers.set(HttpHeaderNames.CONTENT_LENGTH, content.size());
+        var unused = channel.write(head(status));
+        return finish(request.method().equals(HttpMethod.HEAD) ? ByteString.EMPTY : content);
     }
 
     /** Begins an answer of unknown length. */
@@ -141,40 +154,53 @@ public final class HttpCall {
 
     private HttpResponse head(int status) {
         HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
-        addHeaders(head);
+        // A connection without a login is closed soon, which could cut off its next request, such as a probe.
+        isKept &= !pending.contains(channel) && incoming.isComplete();
+        head.headers().add(headers);
+        HttpUtil.setKeepAlive(head, isKept);
         return head;
     }
 
-    private void addHeaders(HttpResponse response) {
-        // A connection without a login is closed soon, which could cut off its next request, such as a probe.
-        isKept &= !pending.contains(channel);
-        response.headers().add(headers);
-        HttpUtil.setKeepAlive(response, isKept);
+    /**
+     * Sends a part of an answer, whose memory the caller has charged. The future completes on the connection's thread
+     * when the socket has taken the part. It fails with an {@link java.io.IOException} if the connection is closed.
+     */
+    public CompletableFuture<?> write(ByteString content) {
+        CompletableFuture<Boolean> written = new CompletableFuture<>();
+        writePiece(content, 0, false, written);
+        return written;
     }
 
-    /** Returns when the bytes are with the system. */
-    public void write(byte[] content) throws IOException {
-        write(content, 0, content.length);
+    /** Ends an answer with a last short part. */
+    public void end(ByteString content) {
+        var unused = finish(content);
     }
 
-    private void write(byte[] content, int from, int count) throws IOException {
-        ChannelFuture written =
-                channel.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(content, from, count)));
-        boolean isDone = written.awaitUninterruptibly(PATIENCE_SECONDS, TimeUnit.SECONDS);
-        if (!isDone || !written.isSuccess()) {
-            abort();
-            throw new IOException(
-                    isDone ? "the caller has gone" : "the caller took nothing for " + PATIENCE_SECONDS + " s",
-                    written.cause());
-        }
+    private CompletableFuture<?> finish(ByteString content) {
+        CompletableFuture<Boolean> written = new CompletableFuture<>();
+        writePiece(content, 0, true, written);
+        return written.thenRun(() -> incoming.answered(isKept));
     }
 
-    public void end() {
-        sent(channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT));
-    }
-
-    private void sent(ChannelFuture last) {
-        last.addListener(isKept ? done -> onEnd.run() : ChannelFutureListener.CLOSE);
+    private void writePiece(ByteString content, int from, boolean isLast, CompletableFuture<Boolean> written) {
+        int to = Math.min(content.size(), from + PIECE_BYTES);
+        ByteBuf bytes = Unpooled.wrappedBuffer(content.substring(from, to).toByteArray());
+        Future<?> timeout = channel.eventLoop().schedule(this::abort, PATIENCE_SECONDS, TimeUnit.SECONDS);
+        channel.writeAndFlush(
+                        isLast && to == content.size()
+                                ? new DefaultLastHttpContent(bytes)
+                                : new DefaultHttpContent(bytes))
+                .addListener(result -> {
+                    timeout.cancel(false);
+                    if (!result.isSuccess()) {
+                        abort();
+                        written.completeExceptionally(new IOException("the client has gone", result.cause()));
+                    } else if (to < content.size()) {
+                        writePiece(content, to, isLast, written);
+                    } else {
+                        written.complete(true);
+                    }
+                });
     }
 
     /** Cuts an answer off that cannot be ended. */

@@ -1,5 +1,7 @@
 package io.millrace.broker.http;
 
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.net.PendingLogins;
@@ -15,7 +17,12 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpHeadersFactory;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
@@ -25,13 +32,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Reads HTTP/1.1 requests, all connections on one thread, and hands over each that is complete. A caller that stops within its request costs a connection and the bytes that it sent, and no
+ * Reads HTTP/1.1 requests, all connections on one thread, and hands each to a handler. A caller that stops within its request costs a connection and the bytes that it sent, and no
  * thread. Thread safe.
  */
 public final class HttpServer implements AutoCloseable {
     private static final int BACKLOG = 128;
     private static final int MAX_LINE_BYTES = 8 << 10;
-    private static final int MAX_HEADER_BYTES = 16 << 10;
+
+    /** Enough for the largest JWT. */
+    private static final int MAX_HEADER_BYTES = 40 << 10;
+
+    /** A header of four bytes becomes objects of over a hundred. */
+    private static final int MAX_HEADERS = 200;
+
     private static final int MAX_CHUNK_BYTES = 16 << 10;
 
     private final EventLoopGroup thread;
@@ -62,7 +75,14 @@ public final class HttpServer implements AutoCloseable {
         EventLoopGroup thread =
                 new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
         ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-        RequestReader.Bodies bodies = new RequestReader.Bodies();
+        ConnectionBuffers buffers = new ConnectionBuffers(
+                Runtime.getRuntime().maxMemory() / 8, 2 * Admission.SMALL_BYTES, patience, thread.ticker()::nanoTime);
+        HttpDecoderConfig decoding = new HttpDecoderConfig()
+                .setMaxInitialLineLength(MAX_LINE_BYTES)
+                .setMaxHeaderSize(MAX_HEADER_BYTES)
+                .setMaxChunkSize(MAX_CHUNK_BYTES)
+                .setHeadersFactory(new FewHeaders())
+                .setTrailersFactory(new FewHeaders());
         ChannelFuture bound = new ServerBootstrap()
                 .group(thread)
                 .channelFactory(() -> new LimitedServerChannel(limit, pending))
@@ -74,8 +94,8 @@ public final class HttpServer implements AutoCloseable {
                         tls.acceptEither(connection);
                         connection
                                 .pipeline()
-                                .addLast(new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES))
-                                .addLast(new RequestReader(bodies, pending, patience, handler));
+                                .addLast(new HttpServerCodec(decoding))
+                                .addLast(new RequestReader(connection, buffers.account(), pending, patience, handler));
                     }
                 })
                 .bind(address)
@@ -85,6 +105,27 @@ public final class HttpServer implements AutoCloseable {
             throw new IOException(String.valueOf(bound.cause().getMessage()), bound.cause());
         }
         return new HttpServer(thread, bound.channel(), connections);
+    }
+
+    /** Creates headers that refuse more than {@link #MAX_HEADERS} entries, which makes the request invalid. */
+    private static final class FewHeaders implements HttpHeadersFactory {
+        @Override
+        public HttpHeaders newHeaders() {
+            return new DefaultHttpHeaders() {
+                @Override
+                public HttpHeaders add(CharSequence name, Object value) {
+                    if (size() >= MAX_HEADERS) {
+                        throw new TooLongHttpHeaderException("A request has at most " + MAX_HEADERS + " headers");
+                    }
+                    return super.add(name, value);
+                }
+            };
+        }
+
+        @Override
+        public HttpHeaders newEmptyHeaders() {
+            return newHeaders();
+        }
     }
 
     public int port() {

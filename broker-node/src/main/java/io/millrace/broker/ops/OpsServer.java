@@ -2,6 +2,7 @@ package io.millrace.broker.ops;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.protobuf.ByteString;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.broker.http.HttpServer;
 import io.millrace.broker.net.ConnectionLimit;
@@ -13,7 +14,6 @@ import io.millrace.error.FaultException;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
@@ -206,11 +206,7 @@ public final class OpsServer implements AutoCloseable {
     }
 
     private static void send(HttpCall call, int status, String contentType, String text) {
-        try {
-            call.answer(status, contentType, text.getBytes(StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            LOG.debug("An HTTP caller did not take its answer: {}", e.getMessage());
-        }
+        call.answer(status, contentType, ByteString.copyFromUtf8(text));
     }
 
     public int port() {

@@ -22,7 +22,6 @@ import io.millrace.broker.rpc.admin.AdminService;
 import io.millrace.broker.rpc.admin.EraseCalls;
 import io.millrace.broker.rpc.admin.NamespaceService;
 import io.millrace.broker.rpc.admin.VerifyCalls;
-import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
@@ -30,7 +29,6 @@ import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.GrpcSettings;
-import io.millrace.broker.rpc.call.ReadWith;
 import io.millrace.broker.rpc.call.RequestId;
 import io.millrace.broker.rpc.fetch.FetchService;
 import io.millrace.broker.rpc.group.GroupService;
@@ -39,13 +37,12 @@ import io.millrace.broker.rpc.group.PositionService;
 import io.millrace.broker.rpc.produce.ProduceService;
 import io.millrace.broker.rpc.produce.Publishing;
 import io.millrace.broker.rpc.queue.QueueService;
+import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.protocol.OneCopy;
 import io.millrace.v1.FetchServiceGrpc;
-import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.QueueServiceGrpc;
 import io.netty.buffer.ByteBufAllocator;
@@ -68,9 +65,6 @@ import org.slf4j.LoggerFactory;
 public final class GrpcServer {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcServer.class);
 
-    /** Space for the other fields of a message with a batch. */
-    private static final int MESSAGE_OVERHEAD_BYTES = 1 << 20;
-
     /**
      * The allocator of all connections. Netty's default pool of small chunks frees each chunk as soon as it is empty.
      * Under load it allocates new chunks, which must be zeroed, many times a second. Chunks of 16 MiB seldom become
@@ -80,46 +74,25 @@ public final class GrpcServer {
     private static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(
             true, 0, Math.max(1, Runtime.getRuntime().availableProcessors() / 4), 8 << 10, 11, 256, 64, false);
 
-    /**
-     * In measurements this window helps a little with messages of a megabyte. It limits the bytes that one connection
-     * may have in transit.
-     */
-    private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
-
     private static final int KEEP_ALIVE_SECONDS = 30;
 
-    /** Maximum time for a message to arrive completely. */
-    private static final Duration MESSAGE_PATIENCE = Duration.ofSeconds(30);
-
-    /** Methods whose requests contain records. */
-    private static final Set<String> LONG_METHODS = Set.of(
-            ProduceServiceGrpc.getProduceMethod().getFullMethodName(),
-            ProduceServiceGrpc.getPublishMethod().getFullMethodName(),
-            ProduceServiceGrpc.getPublishStreamMethod().getFullMethodName());
+    private static final int HANDSHAKE_SECONDS = 30;
 
     private final Server server;
     private final Gate gate;
     private final Callers callers;
     private final HealthStatusManager health;
     private final Core core;
-    private final Arrivals arrivals;
-    private final AnswerMemory answers;
+    private final Transport transport;
 
     private GrpcServer(
-            Server server,
-            Gate gate,
-            Callers callers,
-            HealthStatusManager health,
-            Core core,
-            Arrivals arrivals,
-            AnswerMemory answers) {
+            Server server, Gate gate, Callers callers, HealthStatusManager health, Core core, Transport transport) {
         this.server = server;
         this.gate = gate;
         this.callers = callers;
         this.health = health;
         this.core = core;
-        this.arrivals = arrivals;
-        this.answers = answers;
+        this.transport = transport;
     }
 
     /** Starts the server, which listens once this returns. @throws FaultException PORT_IN_USE */
@@ -146,23 +119,14 @@ public final class GrpcServer {
                 deadlines,
                 gate,
                 settings.wallClock());
-        Arrivals arrivals = new Arrivals(
-                LONG_METHODS,
-                MESSAGE_PATIENCE,
-                Runtime.getRuntime().maxMemory() / 2, // the limit of direct memory equals that of the heap
-                settings.nanos());
-        AnswerMemory answers =
-                new AnswerMemory(settings.maxAnswerBytes(), settings.stallTime(), settings.nanos(), errors);
-        NettyServerBuilder builder = NettyServerBuilder.forAddress(settings.address(), settings.credentials());
+        Transport transport = new Transport(core.admission(), settings, core.logins()::isRequired, errors);
+        NettyServerBuilder builder = transport.serverBuilder();
         // with gRPC's own threads, as for the clients in this broker
         InternalNettyServerBuilder.useNioTransport(builder);
         Server server = builder.channelFactory(
                         () -> new LimitedServerChannel(settings.connections(), settings.pendingLogins()))
-                .handshakeTimeout(MESSAGE_PATIENCE.toSeconds(), TimeUnit.SECONDS)
-                .executor(settings.blocking())
-                .callExecutor(new ByMethod())
-                .maxInboundMessageSize(settings.maxBatchBytes() + MESSAGE_OVERHEAD_BYTES)
-                .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+                .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+                .callExecutor(new ByMethod(transport))
                 .withChildOption(ChannelOption.ALLOCATOR, BUFFERS)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WriteBuffers.BULK)
                 .maxConcurrentCallsPerConnection(settings.maxCallsPerConnection())
@@ -172,30 +136,23 @@ public final class GrpcServer {
                 .permitKeepAliveTime(10, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .addStreamTracerFactory(new CallReset.Tracer())
-                .addStreamTracerFactory(arrivals)
                 .addTransportFilter(callers.certificates())
-                .intercept(answers)
+                .intercept(transport)
                 .intercept(new ForwardMark(errors))
                 .intercept(callers)
                 .intercept(gate)
                 // The interceptor that is added last runs first, so the gate's errors have the request id too.
                 .intercept(new RequestId(settings.random()))
-                .addService(produce(new ProduceService(
+                .addService(new ProduceService(
                         core.appends(),
                         new Publishing(
-                                core.plainRecords(),
-                                core.jointRecords(),
-                                settings.forwarding(),
-                                core.budget(),
-                                errors,
-                                deadlines),
+                                core.plainRecords(), core.jointRecords(), settings.forwarding(), errors, deadlines),
                         settings.forwarding(),
                         core.producerIds(),
-                        core.budget(),
-                        settings.admissions(),
+                        transport.arrays(),
                         errors,
                         deadlines,
-                        gate)))
+                        gate))
                 .addService(new FetchService(core, settings, errors, deadlines, gate, positions::claim))
                 .addService(new AdminService(
                         core.metadata(),
@@ -245,11 +202,10 @@ public final class GrpcServer {
                                     + " free one)."),
                     e);
         }
-        var unused = settings.timers().scheduleWithFixedDelay(arrivals::look, 1, 1, TimeUnit.SECONDS);
-        var unusedEnds = settings.timers()
+        var unused = settings.timers()
                 .scheduleWithFixedDelay(
                         callers::endInvalid, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
-        return new GrpcServer(server, gate, callers, health, core, arrivals, answers);
+        return new GrpcServer(server, gate, callers, health, core, transport);
     }
 
     private static boolean isMember(@Nullable BrokerEntry entry, ClientCertificate shown) {
@@ -259,21 +215,13 @@ public final class GrpcServer {
                         && shown.beginMillis() >= entry.certificatesSinceMillis());
     }
 
-    private static ServerServiceDefinition produce(ProduceService service) {
-        var method = ProduceServiceGrpc.getProduceMethod();
-        return ReadWith.marshaller(
-                new OneCopy<>(method.getRequestMarshaller(), ProduceRequest.parser(), service.arrays()),
-                method,
-                service.bindService());
-    }
-
     private static String reason(IOException e) {
         return String.valueOf(
                 e.getCause() == null ? e.getMessage() : e.getCause().getMessage());
     }
 
-    /** Chooses the thread for a call's messages; null is the pool. */
-    private static final class ByMethod implements ServerCallExecutorSupplier {
+    /** Chooses the thread for a call's messages. */
+    private record ByMethod(Transport transport) implements ServerCallExecutorSupplier {
         /** Streams with many messages, whose handlers never block. They run on the connection's thread. */
         private static final Set<String> DIRECT = Set.of(
                 ProduceServiceGrpc.getProduceMethod().getFullMethodName(),
@@ -281,10 +229,9 @@ public final class GrpcServer {
                 QueueServiceGrpc.getWorkMethod().getFullMethodName());
 
         @Override
-        @SuppressWarnings("NullAway") // gRPC documents null as "the server's own executor"
         public <Q, A> Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
             String method = call.getMethodDescriptor().getFullMethodName();
-            return DIRECT.contains(method) ? Runnable::run : null;
+            return DIRECT.contains(method) ? Runnable::run : transport.executorOfCurrentCall();
         }
     }
 
@@ -298,7 +245,7 @@ public final class GrpcServer {
                 .filter(service -> service.getName().startsWith(Gate.OUR_SERVICES))
                 .<MethodDescriptor<?, ?>>flatMap(service -> service.getMethods().stream())
                 .toList();
-        return new PublicMethods(all, core.logins());
+        return new PublicMethods(all, core.logins(), core.admission(), transport.consoleKey());
     }
 
     public int openCalls() {
@@ -307,12 +254,12 @@ public final class GrpcServer {
 
     /** Returns the memory of requests that have not arrived completely. */
     public long arrivingBytes() {
-        return arrivals.bytes();
+        return transport.arrivingBytes();
     }
 
     /** Returns the memory of answers that clients have not read yet, without those to fetches. */
     public long answerBytes() {
-        return answers.bytes();
+        return transport.answerBytes();
     }
 
     /** Ends the broker's start: logins are checked, and gRPC's health service reports SERVING. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,7 @@ class VisitorsTest {
             byte[] address, @Nullable String host, @Nullable String origin, @Nullable String site) {
         try {
             return Visitors.refusal(
-                    new Visitors.Visit(InetAddress.getByAddress(address), host, origin, site, false), 7071);
+                    new Visitors.Visit(InetAddress.getByAddress(address), host, origin, site, false), 7071, List.of());
         } catch (UnknownHostException e) {
             throw new AssertionError(e);
         }
@@ -33,7 +34,9 @@ class VisitorsTest {
     @Test
     void doesNotAnswerThroughAProxy() throws UnknownHostException {
         assertThat(Visitors.refusal(
-                        new Visitors.Visit(InetAddress.getByAddress(HERE), "localhost:7071", null, null, true), 7071))
+                        new Visitors.Visit(InetAddress.getByAddress(HERE), "localhost:7071", null, null, true),
+                        7071,
+                        List.of()))
                 .contains("ssh -L");
     }
 
@@ -60,5 +63,22 @@ class VisitorsTest {
                 .isNotNull();
         assertThat(refusal(HERE, "localhost:7071", "null", null)).isNotNull();
         assertThat(refusal(HERE, "localhost:7071", null, "cross-site")).isNotNull();
+    }
+
+    @Test
+    void listedHostsOpenTheConsoleToOtherMachinesButNotToOtherSites() throws Exception {
+        InetAddress remote = InetAddress.getByAddress(new byte[] {10, 0, 0, 7});
+        List<String> hosts = List.of("mill.example.org");
+        Visitors.Visit listed = new Visitors.Visit(remote, "Mill.example.org:7071", null, null, true);
+        Visitors.Visit published = new Visitors.Visit(remote, "localhost:7071", null, null, false);
+        Visitors.Visit rebound = new Visitors.Visit(remote, "page.example.com:7071", null, null, false);
+        Visitors.Visit foreign = new Visitors.Visit(remote, "mill.example.org", "http://page.example.com", null, false);
+
+        assertThat(Visitors.refusal(listed, 7071, List.of())).contains("http.console-hosts");
+        assertThat(Visitors.refusal(listed, 7071, hosts)).isNull();
+        assertThat(Visitors.refusal(published, 7071, hosts)).isNull();
+        assertThat(Visitors.refusal(rebound, 7071, hosts)).contains("other names");
+        assertThat(Visitors.refusal(rebound, 7071, List.of("*"))).isNull();
+        assertThat(Visitors.refusal(foreign, 7071, List.of("*"))).contains("other sites");
     }
 }

@@ -1,181 +1,169 @@
 package io.millrace.broker.rpc.call;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.Contexts;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.broker.forward.Reading;
+import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import java.time.Duration;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
+import io.millrace.v1.FetchResponse;
+import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.SubscribeResponse;
+import io.millrace.v1.WorkResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of answers to unary calls that clients have not read yet. If the answers take too much memory,
- * further ones are refused (OVERLOADED), and those that were not read for long are reset. A call that has ended before
- * its turn does not start. Thread safe.
+ * Charges the responses of one call to its connection, until the network has taken them. A response exists before its
+ * size is known, so it cannot wait for a grant: if there is no memory, the call fails with OVERLOADED. Large responses
+ * with records are not charged here, since their streams hold grants for them. Thread safe.
+ *
+ * @param <Q> request
+ * @param <A> response
  */
-public final class AnswerMemory implements ServerInterceptor {
-    private static final Context.Key<Answer> KEY = Context.key("millrace-answer");
+public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
+    private static final Context.Key<AnswerMemory<?, ?>> KEY = Context.key("millrace-answer");
 
-    /** Shorter answers are not counted: the limits on connections and calls bound them. */
-    private static final int SHORT_BYTES = 1 << 10;
+    /** A call is ready while it has fewer unsent bytes. They are not charged: the limit on calls bounds them. */
+    private static final int READY_BYTES = 4 << 10;
 
-    private final long mostBytes;
-    private final Duration patience;
-    private final LongSupplier nanos;
-    private final Errors errors;
-    private final AtomicLong bytes = new AtomicLong();
-    private final Set<Answer> open = ConcurrentHashMap.newKeySet();
+    private final CallReset reset = CallReset.ofCurrentCall();
+    private final ConnectionBuffers.Hold hold;
+    private final long maxBytes;
+    private final boolean isUnary;
 
-    /** @param patience how long a client may leave its answer unread while others are refused */
-    public AnswerMemory(long mostBytes, Duration patience, LongSupplier nanos, Errors errors) {
-        this.mostBytes = mostBytes;
-        this.patience = patience;
-        this.nanos = nanos;
-        this.errors = errors;
+    /** The bytes that were sent since the call was last ready. */
+    @GuardedBy("this")
+    private long unsentBytes;
+
+    /** The headers, which wait for the first response. */
+    @GuardedBy("this")
+    private @Nullable Metadata headers;
+
+    /** @param maxBytes maximum size of the answer to a unary call */
+    public AnswerMemory(ServerCall<Q, A> call, ConnectionBuffers.Account account, long maxBytes, Errors errors) {
+        super(call, errors);
+        this.hold = account.hold(() -> reset.reset("the client does not read its responses"));
+        this.maxBytes = maxBytes;
+        this.isUnary = call.getMethodDescriptor().getType() == MethodType.UNARY;
     }
 
-    public long bytes() {
-        return bytes.get();
-    }
-
-    /**
-     * Reserves the memory of an answer before the handler on this thread builds the answer.
-     *
-     * @param remedy what the client can do if the answer exceeds the limit by itself
-     * @throws io.millrace.error.FaultException OVERLOADED, INVALID_REQUEST
-     */
-    public static void reserve(long count, String remedy) {
-        Answer answer = KEY.get();
-        Fault fault = answer == null ? null : answer.take(count, remedy);
-        if (fault != null) {
-            throw fault.asException();
+    /** Starts the call's handler. That of a call that has ended before its turn does not run. */
+    public ServerCall.Listener<Q> start(Metadata requestHeaders, ServerCallHandler<Q, A> next) {
+        // Deliveries to a worker keep gRPC's larger threshold, so that several small ones can be in transit.
+        if (!QueueServiceGrpc.getWorkMethod().equals(getMethodDescriptor())) {
+            setOnReadyThreshold(READY_BYTES);
         }
-    }
-
-    @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        if (call.getMethodDescriptor().getType() != MethodType.UNARY) {
-            return next.startCall(call, headers);
-        }
-        Answer answer = new Answer(CallReset.ofCurrentCall());
-        ServerCall.Listener<Q> listener = Contexts.interceptCall(
-                Context.current().withValue(KEY, answer), new Counted<>(call, answer), headers, next);
-        return new SimpleForwardingServerCallListener<>(listener) {
+        return new Events(Contexts.interceptCall(Context.current().withValue(KEY, this), this, requestHeaders, next)) {
             @Override
             public void onHalfClose() {
-                if (!answer.call.isOver()) {
+                if (!isUnary || !reset.isOver()) {
                     super.onHalfClose();
                 }
             }
 
             @Override
-            public void onCancel() {
-                answer.close();
-                super.onCancel();
-            }
-
-            @Override
-            public void onComplete() {
-                answer.close();
-                super.onComplete();
+            public void onReady() {
+                releaseSent();
+                super.onReady();
             }
         };
     }
 
-    /** Refuses an answer for which there is no memory. */
-    private final class Counted<Q, A> extends SimpleForwardingServerCall<Q, A> {
-        private final Answer answer;
-        private boolean isRefused;
-
-        private Counted(ServerCall<Q, A> call, Answer answer) {
-            super(call);
-            this.answer = answer;
-        }
-
-        @Override
-        public void sendMessage(A message) {
-            int size = message instanceof MessageLite known ? known.getSerializedSize() : 0;
-            Fault fault = size < SHORT_BYTES ? null : answer.take(size, "Ask for less at a time.");
-            if (fault == null) {
-                super.sendMessage(message);
-            } else {
-                isRefused = true;
-                super.close(Errors.described(fault), errors.trailers(fault));
-            }
-        }
-
-        @Override
-        public void close(Status status, Metadata trailers) {
-            if (!isRefused) {
-                super.close(status, trailers);
-            }
+    /**
+     * Reserves the memory of the answer to a unary call, before the handler on this thread builds it or changes anything.
+     *
+     * @param remedy what the client can do if the answer exceeds the limit by itself
+     * @throws io.millrace.error.FaultException OVERLOADED, INVALID_REQUEST
+     */
+    public static void reserve(long bytes, String remedy) {
+        AnswerMemory<?, ?> call = KEY.get();
+        Fault fault = call == null || !call.isUnary ? null : call.charge(bytes, remedy);
+        if (fault != null) {
+            throw fault.asException();
         }
     }
 
-    private final class Answer {
-        private final CallReset call;
-        private final long sinceNanos = nanos.getAsLong();
-        private long held;
-        private boolean isClosed;
-
-        private Answer(CallReset call) {
-            this.call = call;
+    private @Nullable Fault charge(long bytes, String remedy) {
+        if (isUnary && bytes > maxBytes) {
+            return Fault.of(
+                    ErrorCode.INVALID_REQUEST,
+                    "",
+                    "The answer would take about " + (bytes >> 20) + " MiB, and one may take " + (maxBytes >> 20)
+                            + " MiB. " + remedy,
+                    new Fault.LimitHit("limits.bytes-in-flight", maxBytes, bytes));
         }
-
-        /** Raises the reserved memory to {@code count} bytes; returns a fault if there is too little. */
-        private synchronized @Nullable Fault take(long count, String remedy) {
-            long more = count - held;
-            if (more <= 0 || isClosed) {
-                return null;
-            }
-            if (count > mostBytes) {
-                return Fault.of(
-                        ErrorCode.INVALID_REQUEST,
-                        "",
-                        "The answer would take about " + (count >> 20) + " MiB, and one may take " + (mostBytes >> 20)
-                                + " MiB. " + remedy,
-                        new Fault.LimitHit("limits.bytes-in-flight", mostBytes, count));
-            }
-            if (bytes.addAndGet(more) > mostBytes) {
-                bytes.addAndGet(-more);
-                resetStalled();
-                return Fault.of(
+        return hold.tryResize(bytes < READY_BYTES ? 0 : bytes)
+                ? null
+                : Fault.of(
                         ErrorCode.OVERLOADED,
                         "",
                         "Answers that other clients have not taken yet use the memory for answers. Try again.");
-            }
-            held = count;
-            open.add(this);
-            return null;
-        }
+    }
 
-        private synchronized void close() {
-            isClosed = true;
-            open.remove(this);
-            bytes.addAndGet(-held);
-            held = 0;
+    @Override
+    public synchronized void sendHeaders(Metadata first) {
+        headers = first;
+    }
+
+    @Override
+    public synchronized void sendMessage(A message) {
+        int size = message instanceof MessageLite known ? known.getSerializedSize() : 0;
+        releaseSent();
+        if (size <= Admission.SMALL_BYTES || !hasRecords(message)) {
+            unsentBytes += size;
+            Fault fault = charge(unsentBytes, "Ask for less at a time.");
+            if (fault != null) {
+                // The handler has run, so it may have changed something.
+                refuse(new Fault(fault.code(), fault.message(), fault.resource(), Effect.UNKNOWN, fault.detail()));
+                hold.tryResize(unsentBytes - size);
+                return;
+            }
+        }
+        if (headers != null && message instanceof FetchResponse) {
+            headers.put(Reading.RESPONSE_BYTES, Integer.toString(size));
+        }
+        sendWaitingHeaders();
+        super.sendMessage(message);
+    }
+
+    private static boolean hasRecords(Object message) {
+        return message instanceof FetchResponse
+                || message instanceof SubscribeResponse
+                || message instanceof WorkResponse;
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+        sendWaitingHeaders();
+        super.close(status, trailers);
+    }
+
+    @GuardedBy("this")
+    private void sendWaitingHeaders() {
+        if (headers != null) {
+            super.sendHeaders(headers);
+            headers = null;
         }
     }
 
-    private void resetStalled() {
-        long now = nanos.getAsLong();
-        for (Answer answer : open) {
-            if (now - answer.sinceNanos > patience.toNanos()) {
-                answer.call.reset("the answer was not taken for " + patience);
-            }
+    private synchronized void releaseSent() {
+        if (unsentBytes > 0 && isReady()) {
+            unsentBytes = 0;
+            hold.release();
         }
+    }
+
+    @Override
+    protected void ended() {
+        hold.close();
     }
 }

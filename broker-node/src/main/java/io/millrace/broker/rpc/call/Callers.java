@@ -121,8 +121,7 @@ public final class Callers implements ServerInterceptor {
                     && caller.user().isEmpty()
                     && !method.equals(LOGIN_METHOD)
                     && !method.equals(WHO_AM_I)) {
-                throw Fault.of(ErrorCode.UNAUTHENTICATED, "", "The broker requires a login, and the call has none.")
-                        .asException();
+                throw loginRequired();
             }
             caller = inNamespace(caller, method, headers.get(Origin.NAMESPACE));
         } catch (FaultException e) {
@@ -151,6 +150,12 @@ public final class Callers implements ServerInterceptor {
         return caller.user().isEmpty() || call.getMethodDescriptor().getType() == MethodType.UNARY
                 ? listener
                 : followed(new OpenStream(caller, login, CallReset.ofCurrentCall()), listener);
+    }
+
+    /** Returns the refusal of a call without a login. */
+    public static FaultException loginRequired() {
+        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "The broker requires a login, and the call has none.")
+                .asException();
     }
 
     /** @param requested null: the client names no namespace */

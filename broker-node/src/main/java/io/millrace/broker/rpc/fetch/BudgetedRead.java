@@ -1,116 +1,171 @@
 package io.millrace.broker.rpc.fetch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.forward.Reading;
-import io.millrace.broker.metadata.routing.Waiting;
-import io.millrace.error.FaultException;
+import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One fetch for a caller that processes one answer at a time. It waits for records without holding memory, then waits
- * for memory, and holds that until it is closed. Thread safe.
+ * One fetch within the memory for reads. It waits for records without memory, and then reads as much as it is granted.
+ * When memory is short that is a small grant, which never waits for slow clients. Only if the first batch does not fit
+ * does it wait for a grant of that size. Thread safe; no method blocks.
  */
-final class BudgetedRead implements AutoCloseable {
-    private final Reading reading;
-    private final MemoryBudget budget;
-    private final int maxBytes;
-    private final Runnable onDone;
-    private final CompletableFuture<FetchResponse> answer = new CompletableFuture<>();
-    private final Object lock = new Object();
+final class BudgetedRead {
+    /** A grant of this size is requested even for a smaller fetch, so that a first batch of a usual size fits at once. */
+    private static final int USUAL_BATCH_BYTES = 5 << 18;
 
-    @GuardedBy("lock")
-    private MemoryBudget.@Nullable Grant held;
+    /** The fields of a result without its batches. */
+    private static final int RESULT_BYTES = 64;
 
-    @GuardedBy("lock")
-    private boolean isClosed;
+    private final FetchRequest request;
+    private final Readings readings;
+    private final Admission admission;
+    private final Caller caller;
+    private final int overheadBytes;
 
-    /**
-     * @param onDone called when there is an answer or a failure: on any thread, perhaps before {@link #start} returns;
-     * must not block
-     */
-    BudgetedRead(Reading reading, MemoryBudget budget, int maxBytes, Runnable onDone) {
-        this.reading = reading;
-        this.budget = budget;
-        this.maxBytes = maxBytes;
-        this.onDone = onDone;
+    @GuardedBy("this")
+    private Reading reading;
+
+    /** The newest wait for memory. */
+    @GuardedBy("this")
+    private @Nullable Grant waiting;
+
+    @GuardedBy("this")
+    private boolean isAbandoned;
+
+    /** A response, and its memory, which the receiver closes. */
+    record Answer(FetchResponse response, Grant grant) {}
+
+    /** @throws io.millrace.error.FaultException the request is invalid */
+    BudgetedRead(FetchRequest request, Readings readings, Admission admission, Caller caller) {
+        this.request = request;
+        this.readings = readings;
+        this.admission = admission;
+        this.caller = caller;
+        this.reading = readings.of(request);
+        this.overheadBytes = RESULT_BYTES * (1 + request.getPartsCount());
     }
 
-    void start() {
-        reading.start(() -> budget.take(MemoryBudget.Lane.READ, maxBytes, Runnable::run, this::read));
+    /** As {@link Reading#start}. */
+    void start(Runnable onReadable) {
+        reading().start(onReadable);
     }
 
-    private void read(MemoryBudget.Grant grant) {
-        if (isClosed()) {
-            grant.close();
-            return;
-        }
-        var unused = reading.read().whenComplete((response, failure) -> wasRead(grant, response, failure));
+    /** Returns memory for {@link #read(Grant)} if there is plenty; null otherwise. */
+    @Nullable
+    Grant trySpare() {
+        return admission.trySpare(caller, Lane.READ, Math.max(wantedBytes(), neededBytes(0)));
     }
 
-    private void wasRead(MemoryBudget.Grant grant, @Nullable FetchResponse response, @Nullable Throwable failure) {
-        if (response == null) {
-            grant.close();
-            if (failure != null) {
-                answer.completeExceptionally(failure);
-                onDone.run();
-            }
-            // Without a failure the reading waits again.
-            return;
-        }
-        // A batch may be larger than the requested size; a small one may be larger when it is decompressed.
-        grant.settle(Math.max(maxBytes, response.getSerializedSize()));
-        if (keep(grant)) {
-            answer.complete(response);
-            onDone.run();
+    /** Waits for memory, and reads. Null: there is nothing yet, and {@code onReadable} runs once more. */
+    CompletableFuture<@Nullable Answer> read() {
+        return read(0);
+    }
+
+    /** Reads with at least this much memory, which the answer's grant keeps. */
+    CompletableFuture<@Nullable Answer> read(long leastBytes) {
+        long needed = neededBytes(leastBytes);
+        CompletableFuture<Grant> granted = new CompletableFuture<>();
+        Grant grant;
+        if (needed <= Admission.SMALL_BYTES) {
+            grant = admission.admitUpTo(caller, Lane.READ, wantedBytes(), Runnable::run, granted::complete);
         } else {
+            grant = admission.admit(caller, Lane.READ, needed, Runnable::run, granted::complete);
+            if (!granted.isDone()) {
+                rest(); // a leader's memory must not wait for this broker's
+            } else if (needed < readings.maxBytes(request)) {
+                grant.tryResize(readings.maxBytes(request));
+            }
+        }
+        if (!granted.isDone() && !waitFor(grant, granted)) {
             grant.close();
         }
+        return granted.thenCompose(memory -> read(memory, leastBytes));
     }
 
-    private boolean keep(MemoryBudget.Grant grant) {
-        synchronized (lock) {
-            if (!isClosed) {
-                held = grant;
+    private synchronized boolean waitFor(Grant grant, CompletableFuture<Grant> granted) {
+        waiting = grant;
+        var unused = granted.thenRun(this::endWait);
+        return !isAbandoned;
+    }
+
+    private synchronized void endWait() {
+        waiting = null;
+    }
+
+    private long wantedBytes() {
+        return overheadBytes + (long) Math.max(readings.maxBytes(request), USUAL_BATCH_BYTES);
+    }
+
+    private long neededBytes(long leastBytes) {
+        return overheadBytes + leastBytes + reading().remoteBytes();
+    }
+
+    /** Reads with memory that is granted already. */
+    CompletableFuture<@Nullable Answer> read(Grant grant) {
+        return read(grant, 0);
+    }
+
+    private CompletableFuture<@Nullable Answer> read(Grant grant, long leastBytes) {
+        int allowed = (int) Math.max(1, Math.min(Integer.MAX_VALUE, grant.bytes() - overheadBytes));
+        return CompletableFuture.completedFuture(allowed)
+                .thenCompose(reading()::read)
+                .whenComplete((response, failure) -> {
+                    if (response == null) {
+                        grant.close();
+                    } else {
+                        grant.settle(Math.max(leastBytes, response.getSerializedSize()));
+                    }
+                })
+                .<@Nullable Answer>thenApply(response -> response == null ? null : new Answer(response, grant))
+                .exceptionallyCompose(failure -> failure.getCause() instanceof Reading.TooLarge first
+                        ? readAgain(Math.max(leastBytes, first.neededBytes()))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<@Nullable Answer> readAgain(long neededBytes) {
+        Reading again = readings.of(request.toBuilder().setMaxWaitMillis(0).build());
+        synchronized (this) {
+            if (isAbandoned) {
+                return CompletableFuture.completedFuture(null);
             }
-            return !isClosed;
+            reading = again;
         }
+        CompletableFuture<Boolean> readable = new CompletableFuture<>();
+        again.start(() -> readable.complete(true));
+        return readable.thenCompose(any -> read(neededBytes));
     }
 
-    private boolean isClosed() {
-        synchronized (lock) {
-            return isClosed;
-        }
+    /** As {@link Reading#rest}. */
+    void rest() {
+        reading().rest();
     }
 
-    boolean isDone() {
-        return answer.isDone();
+    /** As {@link Reading#cutShort}. */
+    void cutShort() {
+        reading().cutShort();
     }
 
-    /** Returns the answer; to be called once the fetch is done. @throws FaultException if the whole fetch failed */
-    FetchResponse answer() {
-        try {
-            return answer.join();
-        } catch (RuntimeException e) {
-            throw new FaultException(Waiting.faultOf(e, ""), e);
+    /** Cancels the fetch. A read in progress may still complete, or never. */
+    void abandon() {
+        Grant cancelled;
+        synchronized (this) {
+            isAbandoned = true;
+            cancelled = waiting;
         }
+        if (cancelled != null) {
+            cancelled.close();
+        }
+        reading().abandon();
     }
 
-    /** Releases the memory, or cancels the fetch if it is not done. Idempotent. */
-    @Override
-    public void close() {
-        MemoryBudget.Grant free;
-        synchronized (lock) {
-            isClosed = true;
-            free = held;
-            held = null;
-        }
-        if (free != null) {
-            free.close();
-        } else if (!answer.isDone()) {
-            reading.abandon();
-        }
+    private synchronized Reading reading() {
+        return reading;
     }
 }

@@ -1,16 +1,15 @@
 package io.millrace.broker.rpc.fetch;
 
-import com.google.protobuf.ByteString;
+import com.google.common.collect.ImmutableSet;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.core.StallWatch;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
@@ -36,9 +35,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for reads. It only translates between messages and the core. */
 public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
+    /** Each filter is applied to each record. */
+    private static final int MAX_FILTERS = 1_000;
+
     private final Core core;
     private final GrpcSettings settings;
-    private final StallWatch stalls;
     private final Errors errors;
     private final Deadlines deadlines;
     private final Gate gate;
@@ -54,7 +55,6 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             Function<ClaimRequest, ClaimResponse> claims) {
         this.core = core;
         this.settings = settings;
-        this.stalls = new StallWatch(core.budget(), settings.timers(), settings.stallTime());
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
@@ -63,24 +63,24 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
     @Override
     public StreamObserver<FetchRequest> fetch(StreamObserver<FetchResponse> responses) {
-        FetchStream stream = new FetchStream(
-                readings(), core.budget(), stalls, errors, gate, CallReset.ofCurrentCall(), (ServerCallStreamObserver<
-                                FetchResponse>)
-                        responses);
+        FetchStream stream =
+                new FetchStream(reads(), errors, gate, (ServerCallStreamObserver<FetchResponse>) responses);
         stream.begin();
         return stream;
     }
 
-    /** Returns the readings of the call that runs on this thread. Other threads of the call may use them. */
-    private Readings readings() {
+    /** Returns what creates the reads of the call that runs on this thread. Other threads of the call may use it. */
+    private Function<FetchRequest, BudgetedRead> reads() {
+        Caller caller = Callers.current();
         Forwarding others = others();
-        return new Readings(
+        Readings readings = new Readings(
                 core.fetches(),
                 others == null ? errors : errors.withoutLeaders(), // the client cannot reach the leaders
                 settings.readers(),
                 settings.maxResponseBytes(),
                 Context.current(),
                 others);
+        return request -> new BudgetedRead(request, readings, core.admission(), caller);
     }
 
     /** Returns what forwards requests of the current call; null: its client connects to the leaders. */
@@ -96,12 +96,10 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     .numbers(
                             topic,
                             request.getPartitionsList().stream().distinct().toList());
-            Readings readings = readings();
             SubscribeStream stream = new SubscribeStream(
                     new Subscription(
                             topic, request.getGroup(), start.of(request, numbers), messages(request), deadlines),
-                    (asked, onDone) -> new BudgetedRead(readings.of(asked), core.budget(), asked.getMaxBytes(), onDone),
-                    stalls,
+                    reads(),
                     settings.timers(),
                     settings.readers(),
                     errors,
@@ -114,12 +112,15 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     private static RecordMessages messages(SubscribeRequest request) {
+        if (request.getWhereCount() > MAX_FILTERS) {
+            throw Errors.invalid(
+                            Topic.resource(request.getTopic()),
+                            "A subscription has at most " + MAX_FILTERS + " filters, not " + request.getWhereCount()
+                                    + ".")
+                    .asException();
+        }
         List<HeaderMatch> matches = request.getWhereList().stream()
-                .map(filter -> new HeaderMatch(
-                        filter.getKey(),
-                        filter.getValuesList().stream()
-                                .map(ByteString::toByteArray)
-                                .toList()))
+                .map(filter -> new HeaderMatch(filter.getKey(), ImmutableSet.copyOf(filter.getValuesList())))
                 .toList();
         if (request.getLimit() < 0) {
             throw Errors.invalid(Topic.resource(request.getTopic()), "The limit is not negative; 0 is none.")

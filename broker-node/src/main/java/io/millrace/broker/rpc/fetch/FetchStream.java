@@ -2,14 +2,14 @@ package io.millrace.broker.rpc.fetch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.millrace.broker.core.MemoryBudget;
-import io.millrace.broker.core.StallWatch;
-import io.millrace.broker.forward.Reading;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.error.FaultException;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -17,15 +17,15 @@ import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Future;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Fetch stream. Up to {@value #MAX_PIPELINED} requests wait at a time; a waiting request holds no memory. An answer
- * is read from the log when the previous one is with the network and the budget has room. If the budget has plenty of
- * room, the answer is read earlier. So a consumer that stalls holds one or two answers, and blocks only its own reads.
+ * One Fetch stream. Up to {@value #MAX_PIPELINED} requests wait at a time; a waiting request holds no grant. An answer
+ * is read from the log when the previous one is with the network and there is memory. If there is plenty of
+ * memory, the answer is read earlier. So a consumer that stalls holds one or two answers, and blocks only its own reads.
  * When other readers need the memory, the call is reset.
  *
  * <p>Requests arrive on the call's serial thread, read results on any thread. The lock guards the response observer and
@@ -39,10 +39,9 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     /** Maximum number of readable requests that may hold an answer at another broker while they wait for their turn. */
     private static final int MAX_READY = 2;
 
-    private final Readings readings;
-    private final MemoryBudget budget;
-    private final StallWatch stalls;
-    private final CallReset call;
+    private final Function<FetchRequest, BudgetedRead> reads;
+    private final RequestMemory memory = RequestMemory.ofCurrentCall();
+    private final CallReset call = CallReset.ofCurrentCall();
 
     @GuardedBy("lock")
     private final Set<Pending> pending = new HashSet<>();
@@ -52,7 +51,7 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
 
     /** The answer that the network has not accepted completely. */
     @GuardedBy("lock")
-    private @Nullable Untaken untaken;
+    private @Nullable Grant untaken;
 
     /** The next answer. */
     @GuardedBy("lock")
@@ -67,40 +66,33 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     /** A request that is not answered yet. Compared by identity. */
     private static final class Pending {
         private final long requestId;
-        private final int maxBytes;
-        private final Reading reading;
+        private final BudgetedRead reading;
 
-        private Pending(long requestId, int maxBytes, Reading reading) {
+        /** The memory of the request itself. */
+        private final ConnectionBuffers.Hold kept;
+
+        private Pending(long requestId, BudgetedRead reading, ConnectionBuffers.Hold kept) {
             this.requestId = requestId;
-            this.maxBytes = maxBytes;
             this.reading = reading;
+            this.kept = kept;
+        }
+
+        private void abandon() {
+            reading.abandon();
+            kept.close();
         }
     }
 
     /** An answer that was read, and its memory. */
-    private record Prepared(Pending of, FetchResponse response, MemoryBudget.Grant grant) {}
-
-    /** The memory of an answer, and the timer that limits how long it is held. */
-    private record Untaken(MemoryBudget.Grant grant, Future<?> watch) {
-        void release() {
-            watch.cancel(false);
-            grant.close();
-        }
-    }
+    private record Prepared(Pending of, FetchResponse response, Grant grant) {}
 
     FetchStream(
-            Readings readings,
-            MemoryBudget budget,
-            StallWatch stalls,
+            Function<FetchRequest, BudgetedRead> reads,
             Errors errors,
             Gate gate,
-            CallReset call,
             ServerCallStreamObserver<FetchResponse> responses) {
         super(errors, gate, responses);
-        this.readings = readings;
-        this.budget = budget;
-        this.stalls = stalls;
-        this.call = call;
+        this.reads = reads;
     }
 
     @Override
@@ -124,13 +116,14 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     public void onNext(FetchRequest request) {
         Pending one;
         try {
-            one = new Pending(request.getRequestId(), readings.maxBytes(request), readings.of(request));
+            one = new Pending(request.getRequestId(), reads.apply(request), memory.keep(memory.bytes()));
         } catch (FaultException e) {
             fail(e);
             return;
         }
         synchronized (lock) {
             if (isEnded) {
+                one.kept.close();
                 return;
             }
             pending.add(one);
@@ -162,29 +155,27 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     }
 
     private void releaseUntaken() {
-        Untaken taken;
+        Grant taken;
         synchronized (lock) {
             taken = untaken;
             untaken = null;
         }
         if (taken != null) {
-            taken.release();
+            taken.close();
         }
     }
 
-    private void onStall() {
-        String time = stalls.patience().toMillis() + " ms";
-        LOG.warn(
-                "A stream of reads is reset: its client has not taken an answer for {}, and others wait for the memory",
-                time);
-        call.reset("the answer was not taken for " + time);
+    private void onStall(String why) {
+        LOG.info("A Fetch stream is reset: {}", why);
+        call.reset(why);
     }
 
     /** Sends the prepared answer, starts the next read, and requests the next message, as far as each is possible. */
     private void pump() {
         Pending next = null;
-        MemoryBudget.Grant spare = null;
-        MemoryBudget.Grant sent = null;
+        Grant spare = null;
+        Grant sent = null;
+        List<Grant> awaiting = List.of();
         List<Pending> resting = List.of();
         synchronized (lock) {
             if (isEnded) {
@@ -196,12 +187,13 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
             }
             if (!isEnded && !isReading && prepared == null && !readable.isEmpty()) {
                 boolean isFree = isFree();
-                spare = isFree ? null : budget.takeSpare(MemoryBudget.Lane.READ, readable.element().maxBytes);
+                spare = isFree ? null : readable.element().reading.trySpare();
                 next = isFree || spare != null ? readable.remove() : null;
                 isReading = next != null;
             }
             if (untaken != null) {
                 resting = List.copyOf(readable);
+                awaiting = prepared == null ? List.of(untaken) : List.of(untaken, prepared.grant);
             }
             if (owesRequest && pending.size() < MAX_PIPELINED) {
                 owesRequest = false;
@@ -210,14 +202,14 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
         }
         completeWhenDone();
         resting.forEach(each -> each.reading.rest());
+        awaiting.forEach(grant -> grant.awaitClient(this::onStall));
         if (sent != null) {
             sent.close();
         }
-        if (next != null && spare != null) {
-            read(next, spare);
-        } else if (next != null) {
+        if (next != null) {
             Pending chosen = next;
-            budget.take(MemoryBudget.Lane.READ, chosen.maxBytes, Runnable::run, grant -> read(chosen, grant));
+            var unused = (spare == null ? chosen.reading.read() : chosen.reading.read(spare))
+                    .whenComplete((answer, failure) -> wasRead(chosen, answer, failure));
         }
     }
 
@@ -229,51 +221,35 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
 
     /** Sends an answer, and returns the memory to release; null: the network has not accepted all of it. */
     @GuardedBy("lock")
-    private MemoryBudget.@Nullable Grant send(Prepared answer) {
+    private @Nullable Grant send(Prepared answer) {
         pending.remove(answer.of);
+        answer.of.kept.close();
         responses.onNext(answer.response);
         boolean isTaken = responses.isReady();
         if (!isTaken) {
-            untaken = new Untaken(answer.grant, stalls.stalled(this::onStall));
+            untaken = answer.grant;
         }
         return isTaken ? answer.grant : null;
     }
 
-    private void read(Pending one, MemoryBudget.Grant grant) {
-        if (isEnded()) {
-            grant.close();
-            return;
-        }
-        var unused = one.reading.read().whenComplete((response, failure) -> wasRead(one, grant, response, failure));
-    }
-
-    private void wasRead(
-            Pending one, MemoryBudget.Grant grant, @Nullable FetchResponse found, @Nullable Throwable failure) {
+    private void wasRead(Pending one, BudgetedRead.@Nullable Answer found, @Nullable Throwable failure) {
         if (failure != null) {
-            grant.close();
             fail(new FaultException(Waiting.faultOf(failure, ""), failure));
             return;
         }
-        if (found == null) {
-            grant.close();
-            synchronized (lock) {
-                isReading = false;
-            }
-            pump();
-            return;
-        }
-        FetchResponse response = found.toBuilder().setRequestId(one.requestId).build();
-        grant.settle(response.getSerializedSize());
         boolean isWanted;
         synchronized (lock) {
             isReading = false;
             isWanted = !isEnded;
-            if (isWanted) {
-                prepared = new Prepared(one, response, grant);
+            if (isWanted && found != null) {
+                prepared = new Prepared(
+                        one,
+                        found.response().toBuilder().setRequestId(one.requestId).build(),
+                        found.grant());
             }
         }
-        if (!isWanted) {
-            grant.close();
+        if (found != null && !isWanted) {
+            found.grant().close();
         }
         pump();
     }
@@ -302,7 +278,7 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
             unsent = prepared;
             prepared = null;
         }
-        left.forEach(one -> one.reading.abandon());
+        left.forEach(Pending::abandon);
         if (unsent != null) {
             unsent.grant.close();
         }

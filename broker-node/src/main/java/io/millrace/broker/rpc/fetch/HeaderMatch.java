@@ -1,17 +1,20 @@
 package io.millrace.broker.rpc.fetch;
 
+import com.google.common.collect.ImmutableSet;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.record.RecordHeader;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A filter that accepts records with a certain header.
  *
  * @param values accepted values of the header; empty: any value
  */
-record HeaderMatch(String key, List<byte[]> values) {
+record HeaderMatch(String key, Set<ByteString> values) {
     HeaderMatch {
-        values = List.copyOf(values);
+        values = ImmutableSet.copyOf(values);
     }
 
     boolean passes(List<RecordHeader> headers) {
@@ -19,6 +22,7 @@ record HeaderMatch(String key, List<byte[]> values) {
     }
 
     private boolean hasValue(RecordHeader header) {
-        return values.isEmpty() || values.stream().anyMatch(value -> Arrays.equals(value, header.value()));
+        byte[] value = header.value();
+        return values.isEmpty() || (value != null && values.contains(UnsafeByteOperations.unsafeWrap(value)));
     }
 }

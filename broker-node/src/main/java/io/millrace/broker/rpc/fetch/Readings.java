@@ -118,8 +118,21 @@ record Readings(
         }
 
         @Override
-        public CompletableFuture<@Nullable FetchResponse> read() {
-            return CompletableFuture.supplyAsync(() -> response(session.read()), executor);
+        public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
+            return CompletableFuture.supplyAsync(
+                    () -> {
+                        var read = session.read(allowedBytes);
+                        if (read.neededBytes() > 0) {
+                            throw new TooLarge(read.neededBytes());
+                        }
+                        return response(read.answers());
+                    },
+                    executor);
+        }
+
+        @Override
+        public int remoteBytes() {
+            return 0;
         }
 
         @Override

@@ -1,6 +1,9 @@
 package io.millrace.broker.rpc.fetch;
 
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.UnsafeByteOperations;
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
@@ -14,16 +17,24 @@ import io.millrace.v1.SubscribeResponse;
 import io.millrace.v1.SubscribedRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes batches for clients without a decoder. It builds messages of about 128 KiB, each with the positions that the
- * client reaches with it. Decompresses one batch at a time, within the decoder's limits. Used by one thread at a time.
+ * client reaches with it. Decompresses one batch at a time. It asks for memory before it loads a large
+ * record or opens a large decoder. Used by one thread at a time.
  */
 final class RecordMessages {
     private static final int MESSAGE_BYTES = 128 << 10;
+
+    /** A smaller message needs no grant. The rest of a small response is space for the fields around its last record. */
+    private static final int FREE_MESSAGE_BYTES = Admission.SMALL_BYTES - (1 << 10);
+
+    /** A smaller decoder needs no grant while a thread uses it, since the threads are few. */
+    private static final int FREE_DECODER_BYTES = 4 << 20;
 
     private final String topic;
     private final List<HeaderMatch> matches;
@@ -33,9 +44,14 @@ final class RecordMessages {
     private final ArrayDeque<Run> runs = new ArrayDeque<>();
     private @Nullable BatchHeader batch;
     private @Nullable Fault failure;
+    private long decoderBytes;
+    private long missingBytes;
+
+    /** Whether the reader stands at a record that no message has yet. */
+    private boolean isAtRecord;
 
     /** Consecutive batches of one partition. */
-    private record Run(SubscribedPartition partition, ByteBuffer bytes, Iterator<Batches.Batch> batches) {}
+    private record Run(SubscribedPartition partition, ByteBuffer bytes, PeekingIterator<Batches.Batch> batches) {}
 
     /**
      * @param matches filters; a record is sent if it passes all of them
@@ -56,21 +72,41 @@ final class RecordMessages {
 
     /** Adds whole batches; their bytes must not change. */
     void add(SubscribedPartition partition, ByteBuffer batches) {
-        runs.add(new Run(partition, batches, new Batches(batches).iterator()));
+        runs.add(new Run(partition, batches, Iterators.peekingIterator(new Batches(batches).iterator())));
     }
 
     /** Discards the remaining batches. The partitions store how far they were read. */
     void clear() {
-        batch = null;
+        closeBatch();
         runs.clear();
+    }
+
+    private void closeBatch() {
+        batch = null;
+        isAtRecord = false;
+        decoderBytes = 0;
+        reader.close();
+    }
+
+    /** Returns the memory of the open batch's decoder. */
+    long decoderBytes() {
+        return decoderBytes;
+    }
+
+    /** Returns the memory for lack of which {@link #next} has discarded the batches; 0: it has not. */
+    long missingBytes() {
+        return missingBytes;
     }
 
     /**
      * Returns the next message; null: all added batches were sent. Throws the fault of a batch that cannot be decoded,
      * after all records before it were sent.
+     *
+     * @param mayHold tries to get this much memory in addition to the added batches
      */
     @Nullable
-    SubscribeResponse next() {
+    SubscribeResponse next(LongPredicate mayHold) {
+        missingBytes = 0;
         if (isFull()) {
             return null;
         }
@@ -79,9 +115,17 @@ final class RecordMessages {
         Run run = runs.peek();
         while (run != null && bytes < MESSAGE_BYTES && !isFull()) {
             try {
-                if (advance(run)) {
+                if (isAtRecord || advance(run, mayHold)) {
+                    isAtRecord = true;
+                    if (!fits(run.partition(), bytes, mayHold)) {
+                        break;
+                    }
+                    isAtRecord = false;
                     bytes += addRecord(run.partition(), message);
                     continue;
+                }
+                if (missingBytes > 0) {
+                    break;
                 }
                 runs.remove();
             } catch (InvalidBatchException e) {
@@ -95,10 +139,31 @@ final class RecordMessages {
         if (run != null) {
             addPosition(run.partition(), message);
         }
+        if (message.getPositionsCount() > 0) {
+            missingBytes = 0; // the next call tries again
+        } else if (missingBytes > 0) {
+            clear();
+        }
         if (message.getPositionsCount() == 0 && failure != null) {
             throw failure.asException();
         }
         return message.getPositionsCount() == 0 ? null : message.build();
+    }
+
+    /** Whether there is memory to add the current record to a message of this size. */
+    private boolean fits(SubscribedPartition partition, long messageBytes, LongPredicate mayHold) {
+        long bytes = messageBytes + reader.recordBytes();
+        if (bytes <= FREE_MESSAGE_BYTES || !partition.wants(reader.offset())) {
+            return true;
+        }
+        // The message exists on the heap, and then in the network's buffers.
+        return hold(
+                (decoderBytes > FREE_DECODER_BYTES ? decoderBytes : 0) + 2 * Math.max(bytes, MESSAGE_BYTES), mayHold);
+    }
+
+    private boolean hold(long bytes, LongPredicate mayHold) {
+        missingBytes = mayHold.test(bytes) ? 0 : bytes;
+        return missingBytes == 0;
     }
 
     private void addPosition(SubscribedPartition partition, SubscribeResponse.Builder message) {
@@ -108,8 +173,8 @@ final class RecordMessages {
         }
     }
 
-    /** Moves to the next record; false: the run has no more. */
-    private boolean advance(Run run) {
+    /** Moves to the next record; false: the run has no more, or memory is missing. */
+    private boolean advance(Run run, LongPredicate mayHold) {
         while (true) {
             BatchHeader open = batch;
             if (open != null && reader.next()) {
@@ -118,12 +183,19 @@ final class RecordMessages {
             if (open != null) {
                 // The last offsets of a batch may have no records. The position is then after the whole batch.
                 run.partition().readUpTo(open.lastOffset() + 1, open.partitionLeaderEpoch());
-                batch = null;
+                closeBatch();
             }
             if (!run.batches().hasNext()) {
                 return false;
             }
-            batch = reader.open(run.bytes(), run.batches().next().position());
+            int position = Objects.requireNonNull(run.batches().peek()).position();
+            long bytes = BatchReader.memoryBytes(run.bytes(), position, DecodeLimits.DEFAULT);
+            if (bytes > FREE_DECODER_BYTES && !hold(bytes, mayHold)) {
+                return false;
+            }
+            run.batches().next();
+            batch = reader.open(run.bytes(), position);
+            decoderBytes = bytes;
         }
     }
 

@@ -1,24 +1,31 @@
 package io.millrace.broker.rpc.fetch;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.core.SerialTask;
-import io.millrace.broker.core.StallWatch;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.transport.RequestMemory;
+import io.millrace.error.FaultException;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.SubscribeResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One Subscribe call. It reads records and sends them in messages, each only after the network has accepted the
  * previous one. It holds one answer of a fetch. If the client stalls and other reads need the memory, it discards the
- * unsent records, and reads them again when the client resumes.
+ * unsent records, and reads them again when the client resumes. The call is reset only if even the message in
+ * transit cannot be kept.
  *
  * <p>All work runs in {@link #turn}, one turn at a time; other threads schedule it.
  */
@@ -35,8 +42,9 @@ final class SubscribeStream {
     private static final long PAUSE_MILLIS = 100;
 
     private final Subscription subscription;
-    private final BiFunction<FetchRequest, Runnable, BudgetedRead> reads;
-    private final StallWatch stalls;
+    private final Function<FetchRequest, BudgetedRead> reads;
+    private final RequestMemory memory = RequestMemory.ofCurrentCall();
+    private final CallReset call = CallReset.ofCurrentCall();
     private final ScheduledExecutorService timers;
     private final Errors errors;
     private final Gate gate;
@@ -47,19 +55,51 @@ final class SubscribeStream {
     private volatile boolean isPausing;
 
     // These fields are used only in a turn.
-    private @Nullable BudgetedRead asked;
-    private @Nullable BudgetedRead found;
-    private @Nullable Stall stall;
+    private @Nullable Asked asked;
+    private @Nullable Found found;
+
+    /** The memory that the next read needs to make progress; 0: any. */
+    private long leastBytes;
+
+    /** The size of the newest message. */
+    private int sentBytes;
+
+    /** The memory of that message, after its grant was reclaimed. */
+    private ConnectionBuffers.@Nullable Hold kept;
+
     private boolean isEnded;
 
-    /** A client that reads nothing while an answer is held for it. */
-    private record Stall(AtomicBoolean isTooLong, Future<?> watch) {}
+    private record Asked(BudgetedRead read, CompletableFuture<BudgetedRead.Answer> answer) {}
 
-    /** @param reads creates a fetch, with the callback for its end */
+    /** The answer whose records are being sent. */
+    private static final class Found {
+        private final Grant grant;
+        private final long answerBytes;
+        private long grantedBytes;
+
+        /** Why the grant has to be released; null: it may stay. Set by any thread. */
+        private volatile @Nullable String reclaim;
+
+        private Found(BudgetedRead.Answer answer) {
+            this.grant = answer.grant();
+            this.answerBytes = answer.response().getSerializedSize();
+            this.grantedBytes = grant.bytes();
+        }
+
+        /** Tries to make the grant cover this much beside the answer. */
+        private boolean mayHold(long bytes) {
+            long all = answerBytes + bytes;
+            if (all > grantedBytes && grant.tryResize(all)) {
+                grantedBytes = all;
+            }
+            return all <= grantedBytes;
+        }
+    }
+
+    /** Must be created in the call's handler. */
     SubscribeStream(
             Subscription subscription,
-            BiFunction<FetchRequest, Runnable, BudgetedRead> reads,
-            StallWatch stalls,
+            Function<FetchRequest, BudgetedRead> reads,
             ScheduledExecutorService timers,
             Executor executor,
             Errors errors,
@@ -67,7 +107,6 @@ final class SubscribeStream {
             ServerCallStreamObserver<SubscribeResponse> responses) {
         this.subscription = subscription;
         this.reads = reads;
-        this.stalls = stalls;
         this.timers = timers;
         this.errors = errors;
         this.gate = gate;
@@ -99,7 +138,8 @@ final class SubscribeStream {
             if (gate.isStopping()) {
                 throw gate.stoppingFault().asException();
             }
-            while (responses.isReady() && step()) {
+            giveWay();
+            while (!isEnded && responses.isReady() && step()) {
                 // Repeat until the client accepts no more, or the log has no more.
             }
             watchStall();
@@ -111,10 +151,17 @@ final class SubscribeStream {
 
     /** Sends a message, or starts to read the next records. False: a later turn continues. */
     private boolean step() {
-        SubscribeResponse message = subscription.messages().next();
+        dropKept();
+        Found held = found;
+        SubscribeResponse message = subscription.messages().next(bytes -> held != null && held.mayHold(bytes));
+        sentBytes = message == null ? 0 : message.getSerializedSize();
         if (message != null) {
             responses.onNext(message);
             return true;
+        }
+        long missingBytes = subscription.messages().missingBytes();
+        if (held != null) {
+            leastBytes = missingBytes == 0 ? 0 : Math.max(held.answerBytes, 2 * READ_BYTES) + missingBytes;
         }
         dropFound();
         if (subscription.isDone()) {
@@ -129,19 +176,35 @@ final class SubscribeStream {
     }
 
     private void ask() {
-        BudgetedRead read = reads.apply(subscription.next(READ_BYTES, WAIT_MILLIS), turns::wake);
-        asked = read;
-        read.start();
+        Asked next = new Asked(reads.apply(subscription.next(READ_BYTES, WAIT_MILLIS)), new CompletableFuture<>());
+        long least = leastBytes;
+        asked = next;
+        next.read().start(() -> {
+            var unused = next.read().read(least).whenComplete((answer, failure) -> {
+                if (failure != null) {
+                    next.answer().completeExceptionally(failure);
+                } else if (answer != null && !next.answer().complete(answer)) {
+                    answer.grant().close(); // the call has ended
+                }
+                turns.wake();
+            });
+        });
     }
 
     private boolean take() {
-        BudgetedRead read = asked;
-        if (read == null || !read.isDone()) {
+        Asked done = asked;
+        if (done == null || !done.answer().isDone()) {
             return false;
         }
         asked = null;
-        found = read;
-        if (!subscription.take(read.answer())) {
+        BudgetedRead.Answer answer;
+        try {
+            answer = done.answer().join();
+        } catch (CompletionException e) {
+            throw new FaultException(Waiting.faultOf(e, ""), e);
+        }
+        found = new Found(answer);
+        if (!subscription.take(answer.response())) {
             isPausing = true;
             var unused = timers.schedule(
                     () -> {
@@ -154,34 +217,57 @@ final class SubscribeStream {
         return true;
     }
 
+    /** Keeps the answer for a client that is not ready, if a grant covers it and can be reclaimed. */
     private void watchStall() {
-        Stall running = stall;
-        if (isEnded || found == null || responses.isReady()) {
-            endStall();
-        } else if (running == null) {
-            AtomicBoolean isTooLong = new AtomicBoolean();
-            Future<?> watch = stalls.stalled(() -> {
-                isTooLong.set(true);
-                turns.wake();
-            });
-            stall = new Stall(isTooLong, watch);
-        } else if (running.isTooLong().get()) {
-            endStall();
+        Found held = found;
+        if (held == null || responses.isReady()) {
+            return;
+        }
+        boolean isLarge = sentBytes > Admission.SMALL_BYTES; // the connection's buffers count a small one
+        boolean isCovered = held.mayHold(subscription.messages().decoderBytes() + (isLarge ? sentBytes : 0));
+        if (!isLarge && (!isCovered || held.grantedBytes <= Admission.SMALL_BYTES)) {
             dropFound();
+            return;
+        }
+        if (!isCovered) {
+            subscription.messages().clear();
+            held.grantedBytes = Math.max(held.grantedBytes, sentBytes);
+            held.grant.settle(held.grantedBytes);
+        }
+        held.grant.awaitClient(why -> {
+            held.reclaim = why;
+            turns.wake();
+        });
+    }
+
+    /** Releases the grant if others need it. */
+    private void giveWay() {
+        String why = found == null ? null : found.reclaim;
+        if (why == null) {
+            return;
+        }
+        try {
+            if (!responses.isReady() && sentBytes > Admission.SMALL_BYTES) {
+                kept = memory.keep(sentBytes);
+            }
+            dropFound();
+        } catch (FaultException e) {
+            call.reset(why);
+            end();
         }
     }
 
-    private void endStall() {
-        if (stall != null) {
-            stall.watch().cancel(false);
-            stall = null;
+    private void dropKept() {
+        if (kept != null) {
+            kept.close();
+            kept = null;
         }
     }
 
     private void dropFound() {
         subscription.messages().clear();
         if (found != null) {
-            found.close();
+            found.grant.close();
             found = null;
         }
     }
@@ -189,10 +275,12 @@ final class SubscribeStream {
     private void end() {
         isEnded = true;
         gate.forget(onStop);
-        endStall();
+        dropKept();
         dropFound();
         if (asked != null) {
-            asked.close();
+            asked.read().abandon();
+            asked.answer().cancel(false);
+            var unused = asked.answer().thenAccept(answer -> answer.grant().close());
             asked = null;
         }
     }

@@ -2,10 +2,10 @@ package io.millrace.broker.rpc.produce;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.produce.Appends;
+import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
@@ -20,29 +20,28 @@ import io.millrace.v1.ProduceResponse;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRequest;
 import io.millrace.v1.PublishResponse;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for appends. It only translates between messages and the core. */
 public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
+    /** The usual size of a {@code PublishResult} on the wire. */
+    private static final int RESULT_BYTES = 12;
+
     private final Appends appends;
     private final Publishing publishing;
     private final @Nullable Forwarding forwarding;
     private final ProducerIds producerIds;
-    private final MemoryBudget budget;
-    private final Executor admissions;
     private final Errors errors;
     private final Deadlines deadlines;
     private final Gate gate;
-    private final MessageArrays arrays = new MessageArrays();
+    private final MessageArrays arrays;
 
     public ProduceService(
             Appends appends,
             Publishing publishing,
             @Nullable Forwarding forwarding,
             ProducerIds producerIds,
-            MemoryBudget budget,
-            Executor admissions,
+            MessageArrays arrays,
             Errors errors,
             Deadlines deadlines,
             Gate gate) {
@@ -50,16 +49,10 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
         this.publishing = publishing;
         this.forwarding = forwarding;
         this.producerIds = producerIds;
-        this.budget = budget;
-        this.admissions = admissions;
+        this.arrays = arrays;
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
-    }
-
-    /** Returns the pool of arrays into which requests are read; finished requests return their arrays to it. */
-    public MessageArrays arrays() {
-        return arrays;
     }
 
     @Override
@@ -68,8 +61,6 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
         ProduceStream stream = new ProduceStream(
                 appends,
                 others,
-                budget,
-                admissions,
                 others == null ? errors : errors.withoutLeaders(),
                 deadlines,
                 gate,
@@ -81,7 +72,11 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
 
     @Override
     public void publish(PublishRequest request, StreamObserver<PublishResponse> responses) {
-        Unary.answer(responses, errors, () -> publishing.publish(Callers.current(), request));
+        Unary.answer(responses, errors, () -> {
+            // A refusal of the answer must come before the records are stored.
+            AnswerMemory.reserve((long) RESULT_BYTES * request.getRecordsCount(), "Publish fewer records at a time.");
+            return publishing.publish(Callers.current(), request);
+        });
     }
 
     @Override

@@ -3,9 +3,10 @@ package io.millrace.broker.rpc.produce;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.core.MemoryBudget;
+import io.millrace.broker.admission.Grant;
 import io.millrace.broker.forward.AppendRelay;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.produce.AppendOrder;
 import io.millrace.broker.produce.Appends;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.ClientStream;
@@ -13,6 +14,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.WireBytes;
+import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.MessageArrays;
 import io.millrace.replication.Appended;
@@ -27,17 +29,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Produce stream. The next request is read from the connection only under three conditions. The current request's
- * bytes are in the budget, the number of unanswered requests is below its limit, and the client reads its responses. So
- * flow control stops a client that is too fast or does not read.
+ * One Produce stream. The next request is read from the connection only under three conditions. The current request was
+ * passed to its shards, the number of unanswered requests is below its limit, and the client reads its responses. So
+ * flow control stops a client that is too fast or does not read. Each request keeps its grant until it is answered.
  *
- * <p>Requests are processed on the call's own serial thread, or on a pool if they had to wait for memory; the next
- * request is requested only after that. Answers come from the shards' threads. The lock guards the response observer
- * and the counts.
+ * <p>Requests are processed on the call's own serial thread. Answers come from the shards' threads. The lock guards the
+ * response observer and the counts.
  */
 final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> {
     private final Caller caller = Callers.current();
@@ -46,8 +46,8 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
     private final Appends appends;
     private final @Nullable Forwarding forwarding;
     private final @Nullable AppendRelay relay;
-    private final MemoryBudget budget;
-    private final Executor admissions;
+    private final RequestMemory memory = RequestMemory.ofCurrentCall();
+    private final AppendOrder order = new AppendOrder();
     private final Deadlines deadlines;
     private final MessageArrays arrays;
 
@@ -59,14 +59,11 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
 
     /**
      * @param forwarding null: requests for partitions of other leaders are answered with NOT_LEADER
-     * @param admissions runs requests that had to wait for memory, since processing them takes CPU time
      * @param arrays the arrays into which requests are read, one for each request
      */
     ProduceStream(
             Appends appends,
             @Nullable Forwarding forwarding,
-            MemoryBudget budget,
-            Executor admissions,
             Errors errors,
             Deadlines deadlines,
             Gate gate,
@@ -74,8 +71,6 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
             ServerCallStreamObserver<ProduceResponse> responses) {
         super(errors, gate, responses);
         this.appends = appends;
-        this.budget = budget;
-        this.admissions = admissions;
         this.deadlines = deadlines;
         this.arrays = arrays;
         this.forwarding = forwarding;
@@ -87,29 +82,18 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
         synchronized (lock) {
             unanswered++;
         }
-        long deadlineNanos = deadlines.ofRequest(request.getTimeoutMillis());
-        budget.take(
-                MemoryBudget.Lane.APPEND,
-                request.getSerializedSize(),
-                admissions,
-                grant -> admit(request, deadlineNanos, grant));
-    }
-
-    /**
-     * Processes a request, and ends the stream if that throws. Otherwise the stream would hang, without an answer and
-     * without a next request.
-     */
-    private void admit(ProduceRequest request, long deadlineNanos, MemoryBudget.Grant grant) {
+        Grant grant = memory.take();
         try {
-            admitted(request, deadlineNanos, grant);
+            process(request, deadlines.ofRequest(request.getTimeoutMillis()), grant);
         } catch (RuntimeException e) {
+            // Otherwise the stream would hang, without an answer and without a next request.
             grant.close();
             fail(e);
         }
     }
 
     /** Passes the request on, and then requests the next one, so that requests stay in order. */
-    private void admitted(ProduceRequest request, long deadlineNanos, MemoryBudget.Grant grant) {
+    private void process(ProduceRequest request, long deadlineNanos, Grant grant) {
         List<ProducePart> parts = request.getPartsList();
         List<CompletableFuture<ProduceResult>> results = new ArrayList<>(parts.size());
         boolean isStopping = gate.isStopping();
@@ -129,10 +113,12 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
         }
         var unused = CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .whenComplete((nothing, failure) -> answer(request, results, grant));
-        synchronized (lock) {
-            owesRequest = true;
-        }
-        requestNext();
+        order.whenIdle(() -> {
+            synchronized (lock) {
+                owesRequest = true;
+            }
+            requestNext();
+        });
     }
 
     /** Forwards the parts that other brokers lead, and returns their results by the part's index. */
@@ -164,6 +150,7 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
                         .asException();
             }
             return appends.append(
+                            order,
                             caller,
                             WireBytes.idOrNull(part.getTopicId(), "topic_id"),
                             part.getTopic(),
@@ -177,8 +164,7 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
         }
     }
 
-    private void answer(
-            ProduceRequest request, List<CompletableFuture<ProduceResult>> results, MemoryBudget.Grant grant) {
+    private void answer(ProduceRequest request, List<CompletableFuture<ProduceResult>> results, Grant grant) {
         ProduceResponse.Builder response = ProduceResponse.newBuilder().setRequestId(request.getRequestId());
         results.forEach(result -> response.addResults(result.join()));
         grant.close();

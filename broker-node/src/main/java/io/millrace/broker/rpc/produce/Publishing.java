@@ -2,11 +2,9 @@ package io.millrace.broker.rpc.produce;
 
 import io.grpc.Context;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.JointRequest;
 import io.millrace.broker.produce.NumberedRequest;
@@ -26,42 +24,31 @@ import io.millrace.v1.PublishResult;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores records of clients without a batch encoder, at the leaders of their partitions. Thread safe; blocks until the
- * records are stored, within the memory budget.
+ * records are stored. The grant of the request covers the memory.
  *
  * @param forwarding null: the broker is standalone
  */
 public record Publishing(
-        PlainRecords plain,
-        JointRecords jointly,
-        @Nullable Forwarding forwarding,
-        MemoryBudget budget,
-        Errors errors,
-        Deadlines deadlines) {
+        PlainRecords plain, JointRecords jointly, @Nullable Forwarding forwarding, Errors errors, Deadlines deadlines) {
     /** Publishes the request of the call that runs on this thread. Throws a fault of the request as a whole. */
     PublishResponse publish(Caller caller, PublishRequest request) {
         long deadlineNanos =
                 deadlines.within(request.getTimeoutMillis(), Context.current().getDeadline());
         Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;
-        MemoryBudget.Grant grant = room(request, deadlineNanos);
-        try {
-            if (request.getExpectedEndsCount() + request.getPositionsCount() > 0) {
-                return publishJointly(caller, request, others, deadlineNanos);
-            }
-            return others == null
-                    ? publishHere(caller, request, deadlineNanos)
-                    : others.call(
-                            SplitCalls.publish(request.getTopic()),
-                            routed(caller, request),
-                            deadlineNanos,
-                            own -> publishHere(caller, own, deadlineNanos));
-        } finally {
-            grant.close();
+        if (request.getExpectedEndsCount() + request.getPositionsCount() > 0) {
+            return publishJointly(caller, request, others, deadlineNanos);
         }
+        return others == null
+                ? publishHere(caller, request, deadlineNanos)
+                : others.call(
+                        SplitCalls.publish(request.getTopic()),
+                        routed(caller, request),
+                        deadlineNanos,
+                        own -> publishHere(caller, own, deadlineNanos));
     }
 
     private PublishResponse publishJointly(
@@ -107,23 +94,6 @@ public record Publishing(
                 part.getPosition(),
                 part.getLeaderEpoch(),
                 part.getMetadata());
-    }
-
-    private MemoryBudget.Grant room(PublishRequest request, long deadlineNanos) {
-        // The size of the message, and about the same again for the batches that are built from it.
-        long bytes = 2L * request.getSerializedSize();
-        CompletableFuture<MemoryBudget.Grant> granted = new CompletableFuture<>();
-        budget.take(MemoryBudget.Lane.APPEND, bytes, Runnable::run, grant -> {
-            if (!granted.complete(grant)) {
-                grant.close();
-            }
-        });
-        try {
-            return Waiting.await(granted, "", deadlineNanos, deadlines.nanos());
-        } finally {
-            // After a failed wait, a late grant finds the future completed, and is released.
-            granted.cancel(false);
-        }
     }
 
     /** Sets the partition of each record. A record for which no partition is found has none, and is refused later. */

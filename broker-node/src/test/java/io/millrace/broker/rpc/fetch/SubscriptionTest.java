@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -108,16 +109,16 @@ final class SubscriptionTest {
     /** All messages that there are now. */
     private static List<SubscribeResponse> sent(Subscription subscription) {
         List<SubscribeResponse> sent = new ArrayList<>();
-        for (SubscribeResponse message = subscription.messages().next();
+        for (SubscribeResponse message = subscription.messages().next(bytes -> true);
                 message != null;
-                message = subscription.messages().next()) {
+                message = subscription.messages().next(bytes -> true)) {
             sent.add(message);
         }
         return sent;
     }
 
     private static SubscribeResponse next(Subscription subscription) {
-        return Objects.requireNonNull(subscription.messages().next());
+        return Objects.requireNonNull(subscription.messages().next(bytes -> true));
     }
 
     private static List<Long> offsets(List<SubscribeResponse> messages) {
@@ -215,7 +216,11 @@ final class SubscriptionTest {
     @Test
     void sendsWhatPassesTheFilterAndCountsTheRest() {
         RecordMessages even = new RecordMessages(
-                "t", List.of(new HeaderMatch("even", List.of(bytes("perhaps"), bytes("true")))), false, Long.MAX_VALUE);
+                "t",
+                List.of(new HeaderMatch(
+                        "even", Set.of(ByteString.copyFromUtf8("perhaps"), ByteString.copyFromUtf8("true")))),
+                false,
+                Long.MAX_VALUE);
         Subscription subscription = subscription(even, endless(4, 0));
         subscription.next(1_000, 10);
         subscription.take(answer(found(0, batch(0, 4), batch(4, 1))));
@@ -237,9 +242,9 @@ final class SubscriptionTest {
                                 .setPosition(6)
                                 .setLeaderEpoch(3))
                         .build());
-        assertThat(new HeaderMatch("odd", List.of()).passes(List.of(new RecordHeader("even", null))))
+        assertThat(new HeaderMatch("odd", Set.of()).passes(List.of(new RecordHeader("even", null))))
                 .isFalse();
-        assertThat(new HeaderMatch("even", List.of()).passes(List.of(new RecordHeader("even", null))))
+        assertThat(new HeaderMatch("even", Set.of()).passes(List.of(new RecordHeader("even", null))))
                 .isTrue();
     }
 
@@ -254,7 +259,7 @@ final class SubscriptionTest {
         assertThat(offsets(List.of(first))).containsExactly(0L, 1L);
         assertThat(first.getPositions(0).getPosition()).isEqualTo(2);
         assertThatExceptionOfType(FaultException.class)
-                .isThrownBy(() -> subscription.messages().next())
+                .isThrownBy(() -> subscription.messages().next(bytes -> true))
                 .satisfies(e -> assertThat(e.fault().resource()).isEqualTo("topic/t/0"));
     }
 
@@ -288,7 +293,7 @@ final class SubscriptionTest {
         assertThat(sent).isBetween(1_000, 9_000);
         assertThat(message.getPositions(0).getPosition()).isEqualTo(sent);
         subscription.messages().clear();
-        assertThat(subscription.messages().next()).isNull();
+        assertThat(subscription.messages().next(bytes -> true)).isNull();
         assertThat(subscription.next(1_000, 10).getParts(0).getOffset()).isEqualTo(sent);
     }
 }
