@@ -22,6 +22,7 @@ import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.ops.NewProblems;
 import io.millrace.broker.queue.admin.DeadLetterTrigger;
 import io.millrace.broker.queue.admin.DeadLetters;
+import io.millrace.broker.queue.admin.FinishedMessages;
 import io.millrace.broker.repair.OtherReplicas;
 import io.millrace.broker.repair.Repairs;
 import io.millrace.broker.repair.Scrub;
@@ -169,6 +170,21 @@ record BackgroundWork(BrokerConfig config, Environment environment, StartedParts
         changes.onMetadata(topics::changed);
         changes.onLeadership((shard, leadership) -> topics.changed());
         topics.changed();
+    }
+
+    /** Has finished messages deleted while a disk is nearly full. */
+    void freeFinishedMessages(Core core, OpenShards shards, ScheduledExecutorService timers) {
+        FinishedMessages finished = new FinishedMessages(
+                core.partitions(),
+                core.appends().space(),
+                core.appends().otherDisks(),
+                config.storage().diskReserveBytes());
+        every(
+                Duration.ZERO,
+                Duration.ofSeconds(1),
+                timers,
+                "Checking the free disk space",
+                () -> finished.check(shards.shards()));
     }
 
     /** Copies dead messages when they die. A periodic pass copies those that a failure or a former leader has left. */

@@ -303,6 +303,7 @@ public final class Broker implements AutoCloseable {
 
         register(wiring.metadata(), directory, tls.level(), more);
         background.completeQueues(core, changes);
+        background.freeFinishedMessages(core, shards, timers);
         BackgroundWork.reconcile(core, own, timers);
         BackgroundWork.copyDeadLetters(core.queues().deadLetters(), changes, parts.timers("dead-letters"));
         grpc.started();

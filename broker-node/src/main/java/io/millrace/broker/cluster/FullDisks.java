@@ -31,12 +31,17 @@ public final class FullDisks {
      * read from it.
      */
     public List<Integer> blocking(Collection<Integer> replicas) {
+        List<Integer> full = among(replicas);
+        return 2 * (replicas.size() - full.size()) > replicas.size() ? List.of() : full;
+    }
+
+    /** Returns those of some brokers whose disks are full. */
+    public List<Integer> among(Collection<Integer> brokers) {
         if (heard.isEmpty()) {
             return List.of();
         }
         long now = nanos.getAsLong();
         heard.values().removeIf(at -> now - at > VALID_NANOS);
-        List<Integer> full = replicas.stream().filter(heard::containsKey).toList();
-        return 2 * (replicas.size() - full.size()) > replicas.size() ? List.of() : full;
+        return brokers.stream().filter(heard::containsKey).toList();
     }
 }

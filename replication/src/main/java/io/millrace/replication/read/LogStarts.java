@@ -55,6 +55,7 @@ public final class LogStarts {
     private volatile Set<PartitionId> pinned = Set.of();
 
     private volatile Function<UUID, Retention> limits = topic -> Retention.FOREVER;
+    private volatile Predicate<UUID> isGivingWay = topic -> false;
 
     /** Keeps expired records until it is closed. Closing it is idempotent. */
     public interface Hold extends AutoCloseable {
@@ -108,6 +109,21 @@ public final class LogStarts {
 
     public Retention limits(UUID topic) {
         return limits.apply(topic);
+    }
+
+    /**
+     * Sets the topics whose consumed records are deleted at once, because a disk is nearly full.
+     *
+     * @param topics must not block
+     */
+    public void giveWay(Predicate<UUID> topics) {
+        isGivingWay = topics;
+    }
+
+    /** Returns the limits by which records are deleted now. Readers use {@link #limits}, so a log start never falls. */
+    public Retention deletionLimits(PartitionId partition) {
+        Retention kept = limits(partition);
+        return isGivingWay.test(partition.topic()) ? kept.onlyUnconsumed() : kept;
     }
 
     public long nowMillis() {
@@ -260,7 +276,7 @@ public final class LogStarts {
         Supplier<Optional<ExpiredRecordFilter>> look = () -> {
             try (PartitionIndex.View view = index.view()) {
                 Partition partition = PartitionRow.find(view, id);
-                Retention kept = limits(id);
+                Retention kept = deletionLimits(id);
                 return Optional.ofNullable(
                         partition == null
                                 ? null

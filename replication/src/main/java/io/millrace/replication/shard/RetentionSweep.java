@@ -125,7 +125,7 @@ public final class RetentionSweep {
     }
 
     private boolean isDue(Partition partition, long now) {
-        Retention limits = shard.starts().limits(partition.id());
+        Retention limits = shard.starts().deletionLimits(partition.id());
         if (limits.isForever()) {
             return false;
         }
@@ -144,7 +144,7 @@ public final class RetentionSweep {
             if (partition == null || extents == 0) {
                 continue;
             }
-            Retention limits = shard.starts().limits(partition.id());
+            Retention limits = shard.starts().deletionLimits(partition.id());
             long asOf = now - limits.graceMillis();
             long start = Expiry.keptFrom(rows, partition, limits, asOf);
             if (start > partition.logStart()) {

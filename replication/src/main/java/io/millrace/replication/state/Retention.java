@@ -45,6 +45,17 @@ public record Retention(long millis, long bytes, long unconsumedMillis, long unc
         return unconsumedMillis > 0 || unconsumedBytes > 0;
     }
 
+    /**
+     * Returns limits that keep only what a group or queue still needs. Returns these limits if that would shorten the
+     * life of a needed record.
+     */
+    public Retention onlyUnconsumed() {
+        Retention needed = ofUnconsumed();
+        return keepsUnconsumed() && needed.millis >= millis && needed.bytes >= bytes
+                ? new Retention(Math.min(millis, 1_000), bytes, unconsumedMillis, unconsumedBytes)
+                : this;
+    }
+
     /** Returns the limits beyond which an expired record is deleted even if a group has not read it. */
     public Retention ofUnconsumed() {
         return new Retention(

@@ -1,0 +1,51 @@
+package io.millrace.amqp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(90)
+final class FinishedMessagesTest {
+    @Test
+    void finishedMessagesGiveWayBeforeTheDiskIsFullAndUnfinishedOnesStay(@TempDir Path directory) throws Exception {
+        AtomicLong usable = new AtomicLong(Long.MAX_VALUE);
+        try (AmqpBroker broker = AmqpBroker.start(directory, usable::get, "storage.disk-reserve=100MiB");
+                Connection connection = broker.clients().newConnection();
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            channel.queueDeclare("jobs", true, false, false, null);
+            for (byte i = 0; i < 5; i++) {
+                channel.basicPublish("", "jobs", null, new byte[] {i});
+                channel.waitForConfirmsOrDie();
+            }
+            for (int i = 0; i < 3; i++) {
+                assertThat(channel.basicGet("jobs", true)).isNotNull();
+            }
+            String topic = client.admin().listTopics().get(0).name();
+            assertThat(client.admin().describeTopic(topic).partitions().get(0).logStart())
+                    .isZero();
+
+            usable.set(150 << 20);
+            await().atMost(Duration.ofSeconds(40))
+                    .until(() -> client.admin()
+                                    .describeTopic(topic)
+                                    .partitions()
+                                    .get(0)
+                                    .logStart()
+                            == 3);
+            assertThat(channel.basicGet("jobs", true).getBody()).containsExactly(3);
+            assertThat(channel.basicGet("jobs", true).getBody()).containsExactly(4);
+        }
+    }
+}
