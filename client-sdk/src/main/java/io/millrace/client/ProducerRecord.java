@@ -59,8 +59,9 @@ public record ProducerRecord(
     }
 
     /**
-     * Returns a copy of this record that work queues deliver only after this delay. The delay counts from the record's
-     * timestamp and is at most 366 days. Consumers of the topic receive the record immediately.
+     * Returns a copy of this record that work queues deliver only after this delay. The delay counts from the append,
+     * or from a later timestamp of the record, and is at most 366 days. Consumers of the topic receive the record
+     * immediately.
      */
     public ProducerRecord deliveredAfter(Duration delay) {
         if (delay.isNegative() || delay.toDays() > 366) {
@@ -82,7 +83,7 @@ public record ProducerRecord(
 
     /**
      * Returns a copy of this record that work queues do not deliver after this time to live. It counts from the
-     * record's timestamp and is at most 365 days. The topic keeps the record.
+     * append, or from a later timestamp of the record, and is at most 365 days. The topic keeps the record.
      */
     public ProducerRecord expiresAfter(Duration timeToLive) {
         if (timeToLive.isNegative() || timeToLive.toDays() > 365) {

@@ -10,6 +10,7 @@ import io.millrace.replication.state.queue.RecordFacts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The unfinished records of a queue on one partition that are in memory. It keeps which records wait, which worker has
@@ -24,10 +25,16 @@ final class KnownRecords {
     private final Leases leases = new Leases();
     private final RecentDeliveries recent;
 
-    /** Reasons for which records were returned. It has an entry for each record with a row, and for no other. */
-    private final Map<Long, String> reasons = new HashMap<>();
+    /** Has an entry for each record with a row, and for no other. */
+    private final Map<Long, Row> rows = new HashMap<>();
 
     private long lastLeaseNanos;
+
+    /**
+     * @param reason why the record was returned
+     * @param changedMicros shard time of the row's last known change
+     */
+    private record Row(String reason, long changedMicros) {}
 
     KnownRecords(LiveQueue queue, ShardTime shardTime) {
         this.queue = queue;
@@ -58,7 +65,7 @@ final class KnownRecords {
     /** Adds a record that has a row, in the state of that row. */
     void add(QueueRecord row) {
         RecordFacts facts = queue.settings().keyed() ? row.facts() : row.facts().withoutKey();
-        reasons.put(row.offset(), row.reason());
+        rows.put(row.offset(), new Row(row.reason(), row.changedMicros()));
         if (row.state() == State.LEASED) {
             Long key = facts.keyHash();
             boolean isFree = key == null || !backlog.isOut(key);
@@ -70,8 +77,8 @@ final class KnownRecords {
     }
 
     /** Adds those rows that wait and are not in memory yet. */
-    void addMissing(List<QueueRecord> rows) {
-        rows.stream()
+    void addMissing(List<QueueRecord> read) {
+        read.stream()
                 .filter(row -> row.state() == State.READY && !hasRow(row.offset()) && leases.get(row.offset()) == null)
                 .forEach(this::add);
     }
@@ -83,34 +90,47 @@ final class KnownRecords {
     }
 
     boolean hasRow(long offset) {
-        return reasons.containsKey(offset);
+        return rows.containsKey(offset);
     }
 
     /** Notes that a record now has a row, without a reason so far. */
     void gotRow(long offset) {
-        reasons.put(offset, "");
+        rows.put(offset, new Row("", 0));
     }
 
     /** Returns the reason of the last settlement; empty: none. */
     String reason(long offset) {
-        return reasons.getOrDefault(offset, "");
+        Row row = rows.get(offset);
+        return row == null ? "" : row.reason();
+    }
+
+    /** Whether a record has returned at a shard time or later. */
+    boolean isReturnedSince(long offset, long micros) {
+        Row row = rows.get(offset);
+        return row != null && row.changedMicros() >= micros;
+    }
+
+    /** Whether all leases of earlier leaders had ended at a shard time. */
+    boolean wereLeasesOverAt(long micros) {
+        long sinceEndNanos = queue.nanos() - (lastLeaseNanos + queue.leaseNanos());
+        return shardTime.micros() - TimeUnit.NANOSECONDS.toMicros(sinceEndNanos) < micros;
     }
 
     /** Removes a leased record that is done or dead. */
     void done(Job job) {
-        reasons.remove(job.offset());
+        rows.remove(job.offset());
         backlog.done(job);
     }
 
     /** Returns a leased record to the waiting ones, in the state of its row. */
     void back(Job job, QueueRecord row) {
-        reasons.put(row.offset(), row.reason());
+        rows.put(row.offset(), new Row(row.reason(), row.changedMicros()));
         backlog.back(job, row.attempt(), row.failures(), shardTime.nanosAt(row.dueMicros()));
     }
 
     /** Removes a waiting record that is not to be delivered any more. The backlog has removed it before. */
     void forgotten(long offset) {
         recent.take(offset);
-        reasons.remove(offset);
+        rows.remove(offset);
     }
 }

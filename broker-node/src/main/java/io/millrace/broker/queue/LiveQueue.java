@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.CacheMemory;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
@@ -48,6 +49,7 @@ final class LiveQueue {
     private static final Logger LOG = LoggerFactory.getLogger(LiveQueue.class);
 
     private final UUID topic;
+    private final boolean isStrict;
     private final Partitions partitions;
     private final CoordinatorThread thread;
     private final RecordLoader loader;
@@ -84,6 +86,7 @@ final class LiveQueue {
             Runnable onDeath,
             Consumer<LiveQueue> onIdle) {
         this.topic = topic.id();
+        this.isStrict = StrictQueues.areOn(topic);
         this.entry = entry;
         this.partitions = partitions;
         this.thread = thread;
@@ -113,6 +116,11 @@ final class LiveQueue {
 
     QueueEntry.Settings settings() {
         return entry.settings();
+    }
+
+    /** Whether a purge leaves the messages that workers have alone. */
+    boolean keepsLeasedInPurge() {
+        return isStrict && StrictQueues.keepLeasedInPurge(partitions.image());
     }
 
     /** Returns the time by which leases expire. */

@@ -151,6 +151,7 @@ final class LogScan {
         // Of each key only the first record can be with a worker.
         boolean mayBeOut = offset < startHorizon
                 && earlier.mayHold(offset)
+                && !(isPurged && known.wereLeasesOverAt(rows.orders().purgedMicros()))
                 && (key == null || (metKeys.add(key) && !known.backlog().isOut(key)));
         if (mayBeOut) {
             known.addOut(offset, terms.facts(), 1, 0);

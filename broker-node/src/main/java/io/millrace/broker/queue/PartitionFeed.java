@@ -212,7 +212,10 @@ public final class PartitionFeed {
             return;
         }
         Set<Long> back = returned.stream().map(QueueRecord::offset).collect(Collectors.toSet());
-        LongPredicate isGone = offset -> offset < to && !back.contains(offset);
+        // A record may also have returned since the rows were read.
+        LongPredicate isGone = offset -> offset < to
+                && !back.contains(offset)
+                && !known.isReturnedSince(offset, rows.orders().purgedMicros());
         List<Long> gone = new ArrayList<>(backlog.forget(isGone));
         gone.addAll(writes.forgetLater(isGone));
         for (long offset : gone) {

@@ -66,7 +66,7 @@ final class SettlementWrites {
             settlements.addAll(next.settlements());
         }
         log.write(
-                new QueueChange.Settle(settlements, queue.settings().maxFailures()),
+                new QueueChange.Settle(settlements, queue.settings().maxFailures(), queue.keepsLeasedInPurge()),
                 result -> {
                     isWriting = false;
                     answer(some, (QueueResult.Settled) result);

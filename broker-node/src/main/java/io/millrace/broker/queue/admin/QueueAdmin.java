@@ -14,6 +14,7 @@ import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -144,6 +145,9 @@ public record QueueAdmin(
         Named known = get(caller, name);
         throwIf(fault(name, settings));
         checkDeadLetters(caller, known.topic().name(), name, settings);
+        if (movesOtherRecords(known.queue().settings(), settings)) {
+            caller.require(Operation.READ, Resource.queue(name));
+        }
         if (settings.leaseMillis() != known.queue().settings().leaseMillis()) {
             throw Fault.of(
                             ErrorCode.INVALID_CONFIG,
@@ -153,6 +157,14 @@ public record QueueAdmin(
         }
         metadata.put(known.topic().id(), known.queue().withSettings(settings));
         return get(caller, name);
+    }
+
+    /** Whether a change decides which messages are copied to a dead-letter topic, or to which one. */
+    private static boolean movesOtherRecords(Settings before, Settings after) {
+        return !after.deadLetterTopic().isEmpty()
+                && (!after.deadLetterTopic().equals(before.deadLetterTopic())
+                        || !after.limits().equals(before.limits())
+                        || after.maxFailures() != before.maxFailures());
     }
 
     private void checkDeadLetters(Caller caller, String topic, String queue, Settings settings) {
@@ -294,8 +306,10 @@ public record QueueAdmin(
         }
         PartitionId id = new PartitionId(known.topic().id(), standing.partition());
         QueueMark mark = standing.mark();
-        // A purged message may still be with a worker, but is not retried.
-        long from = Math.max(mark.low(), Math.min(mark.orders().purgedTo(), standing.logEnd()));
+        // A purged message may still be with a worker. Only a strict queue retries it.
+        long from = StrictQueues.areOn(known.topic()) && StrictQueues.keepLeasedInPurge(partitions.image())
+                ? mark.low()
+                : Math.max(mark.low(), Math.min(mark.orders().purgedTo(), standing.logEnd()));
         long settled = replica(known, standing.partition())
                 .queues()
                 .countSettled(id, known.queue().id(), from, standing.logEnd());

@@ -1,5 +1,7 @@
 package io.millrace.broker.queue.source;
 
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import java.util.Map;
 
@@ -7,12 +9,18 @@ import java.util.Map;
  * Topics whose work queues are strict. The highest priority always goes first, without a turn for the oldest message. The
  * maximum size holds for the exact size of the waiting values. What a worker has credit for does not count as waiting.
  * After its last worker, a queue stays active until its next messages have expired, if they have a time to live.
+ * A purge leaves the messages that workers have alone.
  */
 public final class StrictQueues {
     /** A front-end creates the topic with this among its foreign settings. The name is stored, and never changes. */
     public static final Map<String, String> MARK = Map.of("queue.strict", "true");
 
     private StrictQueues() {}
+
+    /** Until an upgrade is finalised, such a message is discarded when it returns, as in other queues. */
+    public static boolean keepLeasedInPurge(ClusterImage image) {
+        return image.formats() >= Formats.THIRD;
+    }
 
     public static boolean areOn(Topic topic) {
         return topic.foreignConfig().entrySet().containsAll(MARK.entrySet());

@@ -4,7 +4,7 @@ package io.millrace.broker.queue.worker;
 public enum QueueReason {
     LED_ELSEWHERE("Another broker leads the partition, or it has no leader."),
     QUEUE_PAUSED("The queue is paused; 'millrace queue resume' ends that."),
-    NO_WORKERS("No worker has a stream to the broker that leads the partition."),
+    NO_WORKERS("The queue has no consumers: no worker is connected to the broker that leads the partition."),
     BEGINNING("The partition has a new leader, which looks at the queue."),
     ALL_DONE("There is nothing left to do."),
     ALL_LEASED("Workers are at all that may go out now, or at messages of the same keys."),

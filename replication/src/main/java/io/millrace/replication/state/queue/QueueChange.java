@@ -65,9 +65,14 @@ public sealed interface QueueChange {
      *
      * @param maxFailures a record with this number of failures is dead; 0: no limit
      */
-    record Settle(List<Settlement> settlements, int maxFailures) implements QueueChange {
+    record Settle(List<Settlement> settlements, int maxFailures, boolean survivesPurge) implements QueueChange {
+        /** @param survivesPurge a record that was leased during a purge returns as any other; needs formats 3 */
         public Settle {
             settlements = List.copyOf(settlements);
+        }
+
+        public Settle(List<Settlement> settlements, int maxFailures) {
+            this(settlements, maxFailures, false);
         }
 
         @Override

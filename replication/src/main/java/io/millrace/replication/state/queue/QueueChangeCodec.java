@@ -57,7 +57,9 @@ public final class QueueChangeCodec {
         } else if (change instanceof QueueChange.Rest) {
             out.setRest(RestQueue.getDefaultInstance());
         } else if (change instanceof QueueChange.Settle settle) {
-            SettleRecords.Builder records = SettleRecords.newBuilder().setMaxFailures(settle.maxFailures());
+            SettleRecords.Builder records = SettleRecords.newBuilder()
+                    .setMaxFailures(settle.maxFailures())
+                    .setSurvivesPurge(settle.survivesPurge());
             settle.settlements().forEach(one -> records.addSettlements(settlement(one)));
             out.setSettle(records);
         } else if (change instanceof QueueChange.Redrive redrive) {
@@ -232,7 +234,7 @@ public final class QueueChangeCodec {
             }
             all.add(settlement(kind, one));
         }
-        return new QueueChange.Settle(all, in.getMaxFailures());
+        return new QueueChange.Settle(all, in.getMaxFailures(), in.getSurvivesPurge());
     }
 
     private static io.millrace.internal.v1.Settlement settlement(Settlement one) {

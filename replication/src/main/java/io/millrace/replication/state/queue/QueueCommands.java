@@ -137,7 +137,7 @@ public final class QueueCommands {
             }
             Outcome outcome = null;
             for (long offset = settlement.from(); offset < settlement.to(); offset++) {
-                Outcome one = settle(settlement, open.find(offset), settle.maxFailures(), open);
+                Outcome one = settle(settlement, open.find(offset), settle, open);
                 // The outcome of a range is the worst outcome of its records.
                 outcome = outcome == null || one.verdict().compareTo(outcome.verdict()) > 0 ? one : outcome;
             }
@@ -146,7 +146,8 @@ public final class QueueCommands {
         return new QueueResult.Settled(open.timeMicros(), outcomes);
     }
 
-    private static Outcome settle(Settlement settlement, QueueRecord record, int maxFailures, OpenQueue open) {
+    private static Outcome settle(
+            Settlement settlement, QueueRecord record, QueueChange.Settle settle, OpenQueue open) {
         Kind kind = settlement.kind();
         if (record.state() == State.ACKED) {
             // The attempt that was acked is not stored any more: a repeated ack succeeds, any other settlement is too
@@ -166,10 +167,10 @@ public final class QueueCommands {
         if (kind == Kind.ACK) {
             next = QueueRecord.acked(record.offset(), record.attempt());
             open.count(QueueCounts.ONE_ACKED);
-        } else if (open.mark().orders().isPurged(record)) {
+        } else if (!settle.survivesPurge() && open.mark().orders().isPurged(record)) {
             next = QueueRecord.acked(record.offset(), record.attempt());
         } else {
-            next = returned(record, settlement, maxFailures, open.timeMicros());
+            next = returned(record, settlement, settle.maxFailures(), open.timeMicros());
         }
         open.move(record, next);
         return new Outcome(Verdict.DONE, next);

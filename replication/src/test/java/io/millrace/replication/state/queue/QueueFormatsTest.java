@@ -3,12 +3,14 @@ package io.millrace.replication.state.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.internal.v1.QueueCommand;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueRecord.State;
 import io.millrace.storage.StorageException;
 import java.util.BitSet;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -57,6 +59,17 @@ class QueueFormatsTest {
         bits.set(0, SettledBits.CHUNK);
         assertThat(hex(SettledBits.encode(bits))).isEqualTo("02");
         assertThat(SettledBits.decode(new byte[] {2})).isEqualTo(bits);
+    }
+
+    @Test
+    void onlyASettlementThatSurvivesAPurgeHasTheFieldOfFormats3() {
+        for (boolean survives : new boolean[] {false, true}) {
+            QueueChange settle = new QueueChange.Settle(List.of(), 5, survives);
+            QueueCommand.Builder command = QueueCommand.newBuilder();
+            QueueChangeCodec.encode(settle, command);
+            assertThat(hex(command.getSettle().toByteArray())).isEqualTo(survives ? "10051801" : "1005");
+            assertThat(QueueChangeCodec.decode(command.build())).isEqualTo(settle);
+        }
     }
 
     @Test
