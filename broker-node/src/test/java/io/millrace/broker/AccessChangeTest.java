@@ -110,6 +110,11 @@ final class AccessChangeTest {
         assertThat(child.getToken().getExpiresMillis())
                 .isEqualTo(parent.getToken().getExpiresMillis());
 
+        assertThat(audited("id=" + child.getToken().getId()))
+                .singleElement()
+                .asString()
+                .contains("ends-with=" + parent.getToken().getId());
+
         CreateTokenResponse.Builder grandchild = CreateTokenResponse.newBuilder();
         JsonFormat.parser()
                 .merge(

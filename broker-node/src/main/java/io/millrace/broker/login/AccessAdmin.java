@@ -233,13 +233,16 @@ public final class AccessAdmin {
      */
     public NewToken createToken(Caller caller, String user, String name, Duration lifetime) {
         TokenText text = TokenText.create(random);
+        boolean isDerived = !caller.isAdministrator() && !hasPassword(caller, image().user(user));
         Duration wanted = lifetime.isZero() ? STANDARD_LIFETIME : lifetime;
         return authorize(caller, Operation.CREATE, "tokens/" + user, user.equals(caller.user()))
-                .with("id=" + text.id() + ", lifetime=" + wanted + ", name=" + name)
-                .get(() -> createToken(caller, known(user), name, wanted, text));
+                .with("id=" + text.id() + ", lifetime=" + wanted
+                        + (isDerived ? ", ends-with=" + caller.login().token() : "") + ", name=" + name)
+                .get(() -> createToken(caller, known(user), name, wanted, text, isDerived));
     }
 
-    private NewToken createToken(Caller caller, User known, String name, Duration lifetime, TokenText text) {
+    private NewToken createToken(
+            Caller caller, User known, String name, Duration lifetime, TokenText text, boolean isDerived) {
         String user = known.name();
         if (known.method() != User.Method.PASSWORD) {
             // A token would outlive the revocation of a certificate, or of an account at the identity provider.
@@ -256,7 +259,7 @@ public final class AccessAdmin {
         long now = clock.millis();
         long expires = now + lifetime.toMillis();
         String parentId = "";
-        if (!caller.isAdministrator() && !hasPassword(caller, known)) {
+        if (isDerived) {
             Token parent = image().tokens().get(caller.login().token());
             if (parent == null) {
                 throw Fault.of(
