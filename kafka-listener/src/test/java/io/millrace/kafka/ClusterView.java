@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.produce.AppendOrder;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.kafka.api.Api;
@@ -83,7 +84,8 @@ final class ClusterView implements Routes, ClusterHealth {
                 times);
         Api api = Objects.requireNonNull(new Apis(seen, GroupApis.all(seen, null)).get(request.apiKey()));
         ConnectionLogin login = new ConnectionLogin(core.clientLogins(), null);
-        Call call = new Call((short) version, "test", login, unstored, new SeenGaps(), new ArrayDeque<>());
+        Call call = new Call(
+                (short) version, "test", login, unstored, new AppendOrder(), new SeenGaps(), new ArrayDeque<>());
         return response.cast(api.handler().answer(request, call).get(30, TimeUnit.SECONDS));
     }
 

@@ -7,14 +7,21 @@ import io.grpc.ManagedChannelBuilder;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.RecordPlace;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
@@ -51,6 +58,37 @@ class GapTest {
             assertThat(consumer.poll(Duration.ofSeconds(30)).records(PARTITION))
                     .singleElement()
                     .satisfies(record -> assertThat(record.offset()).isEqualTo(3));
+        }
+    }
+
+    @Test
+    void anOldClientGetsTheLastRecordInFrontOfTheGap() throws Exception {
+        try (KafkaBroker broker = KafkaBroker.start(directory);
+                KafkaProducer<String, String> producer =
+                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+            for (int i = 0; i < 3; i++) {
+                send(producer, "v" + i);
+            }
+            erase(broker, 2);
+            assertThat(fetch(broker, 4, 2)).containsExactly("1 to 1, a record", "2 to 2, empty");
+            assertThat(fetch(broker, 11, 2)).containsExactly("2 to 2, empty");
+        }
+    }
+
+    /** Returns a description of each fetched batch. */
+    private static List<String> fetch(KafkaBroker broker, int version, long offset) throws Exception {
+        ApiMessage request = Requests.request(
+                ApiKeys.FETCH.id,
+                "{topics: [{topic: 't', partitions: [{fetchOffset: " + offset + ", partitionMaxBytes: 9000}]}]}");
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+            FetchResponseData response =
+                    (FetchResponseData) Requests.ask(socket, ApiKeys.FETCH.id, (short) version, request);
+            List<String> batches = new ArrayList<>();
+            ((MemoryRecords) response.responses().get(0).partitions().get(0).records())
+                    .batches()
+                    .forEach(batch -> batches.add(batch.baseOffset() + " to " + batch.lastOffset()
+                            + (batch.iterator().hasNext() ? ", a record" : ", empty")));
+            return batches;
         }
     }
 

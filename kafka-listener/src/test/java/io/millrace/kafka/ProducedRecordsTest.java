@@ -121,7 +121,7 @@ class ProducedRecordsTest {
 
     @Test
     void aBatchAboveTheLimitIsRefusedAlone() throws IOException {
-        assertThat(errors("large", batch(Compression.NONE, 16 << 20, 1), batch(Compression.NONE, 1, 1)))
+        assertThat(errors("large", batch(Compression.NONE, 20 << 20, 1), batch(Compression.NONE, 1, 1)))
                 .containsExactly(Errors.MESSAGE_TOO_LARGE, Errors.NONE);
     }
 

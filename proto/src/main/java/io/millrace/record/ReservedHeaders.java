@@ -20,7 +20,10 @@ public final class ReservedHeaders {
      */
     public static final String MESSAGE_ID = "millrace-message-id";
 
-    /** The delay after the record's timestamp before a work queue may deliver the record: milliseconds, in decimal. */
+    /**
+     * The delay before a work queue may deliver the record: milliseconds, in decimal. It counts from the append, or from
+     * a later timestamp of the record.
+     */
     public static final String DELAY_MILLIS = "millrace-delay-millis";
 
     /**
@@ -30,8 +33,8 @@ public final class ReservedHeaders {
     public static final String PRIORITY = "millrace-priority";
 
     /**
-     * The time to live after the record's timestamp, after which work queues no longer deliver the record:
-     * milliseconds, in decimal.
+     * The time to live, after which work queues no longer deliver the record: milliseconds, in decimal. It counts from
+     * the append, or from a later timestamp of the record.
      */
     public static final String TTL_MILLIS = "millrace-ttl-millis";
 

@@ -7,9 +7,12 @@ import io.millrace.broker.fetch.FetchQuery;
 import io.millrace.broker.fetch.FetchResult;
 import io.millrace.broker.fetch.FetchSession;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.batch.KafkaRecords;
+import io.millrace.kafka.batch.TrailingGap;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.replication.PartitionStatus;
@@ -27,6 +30,7 @@ import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.record.internal.BaseRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -189,15 +193,32 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                                 wanted.partition().fetchOffset(),
                                 records.nextOffset());
             }
-            data.setRecords(
-                    isGap
-                            ? KafkaRecords.gap(
-                                    offset,
-                                    records.nextOffset() - 1,
-                                    records.status().leaderEpoch())
-                            : KafkaRecords.of(records.batches()));
+            data.setRecords(isGap ? gap(call, wanted, records) : KafkaRecords.of(records.batches()));
         }
         return data;
+    }
+
+    private BaseRecords gap(Call call, Wanted wanted, FetchAnswer.Records records) {
+        long last = records.nextOffset() - 1;
+        int epoch = records.status().leaderEpoch();
+        if (call.version() > TrailingGap.LAST_VERSION_THAT_NEEDS_A_RECORD) {
+            return KafkaRecords.gap(wanted.offset(), last, epoch);
+        }
+        try {
+            Place place = core.core()
+                    .partitions()
+                    .place(
+                            call.caller(),
+                            null,
+                            wanted.topic().topic(),
+                            wanted.partition().partition());
+            return TrailingGap.afterLastBatch(place, wanted.offset(), last, epoch, bytes -> {
+                Grant grant = core.core().admission().tryAdmit(call.caller(), Lane.READ, bytes);
+                return grant != null && call.held().add(grant);
+            });
+        } catch (FaultException e) {
+            return KafkaRecords.gap(wanted.offset(), last, epoch); // the last batch cannot be read
+        }
     }
 
     private static void fill(PartitionData data, @Nullable PartitionStatus status) {

@@ -134,7 +134,10 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
             Place place = core.core().partitions().placeToWrite(call.caller(), id, name, data.index());
             return core.core()
                     .appends()
-                    .append(new Received(place, batch, NewBatch.ANY_END, isFirst, timestamps(place.topic())), deadline)
+                    .append(
+                            call.appendOrder(),
+                            new Received(place, batch, NewBatch.ANY_END, isFirst, timestamps(place.topic())),
+                            deadline)
                     .handle((appended, failure) -> {
                         if (failure != null) {
                             return failed(data.index(), failure, id != null);

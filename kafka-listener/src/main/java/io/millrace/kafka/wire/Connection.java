@@ -2,6 +2,7 @@ package io.millrace.kafka.wire;
 
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.produce.AppendOrder;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -96,12 +97,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.frames = new FrameReceiver(
                 services.admission(), channel.alloc(), channel.eventLoop(), this::resumed, this::disconnect);
         this.unstored = new UnstoredBatches(services.unstoredBatches());
+        AppendOrder appends = new AppendOrder();
         SeenGaps gaps = new SeenGaps();
         this.context = new Exchange.Context(
                 services.admission(),
                 this::onLoop,
                 services.workers(),
-                (version, client, held) -> new Call(version, client, login, unstored, gaps, held),
+                (version, client, held) -> new Call(version, client, login, unstored, appends, gaps, held),
                 this::disconnect);
     }
 

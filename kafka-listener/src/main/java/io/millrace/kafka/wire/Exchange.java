@@ -82,7 +82,10 @@ final class Exchange {
         return api;
     }
 
-    /** Completes when the handler was called. The next Produce request may then start, and keeps its order. */
+    /**
+     * Completes when the handler was called, and its batches are validated. The next Produce request may then start,
+     * and keeps its order.
+     */
     CompletableFuture<Void> started() {
         return started;
     }
@@ -177,7 +180,7 @@ final class Exchange {
             frameGrant.close();
             ofRequest.forEach(Grant::close);
         }
-        started.complete(null);
+        call.appendOrder().whenIdle(() -> started.complete(null));
         serialize(answer, mayRepeat ? call : null);
     }
 

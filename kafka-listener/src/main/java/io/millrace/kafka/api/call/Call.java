@@ -2,6 +2,7 @@ package io.millrace.kafka.api.call;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Grant;
+import io.millrace.broker.produce.AppendOrder;
 import io.millrace.kafka.security.ConnectionLogin;
 import java.util.Queue;
 
@@ -11,6 +12,7 @@ import java.util.Queue;
  * @param clientId the name that the client gives itself; empty if none
  * @param login who the client is
  * @param unstored the batches of this connection that are not stored
+ * @param appendOrder the order of this connection's appends
  * @param gaps the gaps at partition ends that this connection was told of
  * @param held the memory that the response occupies; released when the response was sent
  */
@@ -19,6 +21,7 @@ public record Call(
         String clientId,
         ConnectionLogin login,
         UnstoredBatches unstored,
+        AppendOrder appendOrder,
         SeenGaps gaps,
         Queue<Grant> held) {
     public Caller caller() {
