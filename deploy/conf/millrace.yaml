@@ -139,8 +139,12 @@ data-directory: /var/lib/millrace
 # stream. A client that stops within a request has a tenth of this time.
 #limits.stall-time: 30s
 
-# Default number of partitions of a new topic.
-#defaults.partitions: 4
+# Default number of partitions of a new topic. auto: 4, and 1 for topics that Kafka's clients create.
+#defaults.partitions: auto
+
+# Default placement of a new topic: ranges, or modulo, which assigns keys to partitions as Kafka's Java
+# producer does. Topics that Kafka's clients create always have modulo.
+#defaults.placement: ranges
 
 # Timeout of requests for which the client sets no deadline.
 #defaults.request-timeout: 30s

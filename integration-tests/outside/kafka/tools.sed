@@ -17,7 +17,7 @@ s/^(readers orders [0-9]+) [0-9-]+ ([0-9]+ [0-9]+ 0 - - -)$/\1 EPOCH \2/
 /__consumer_offsets/d
 
 # Defaults of Millrace, and settings that only Millrace has: docs/from-kafka.md.
-/^ (max\.compaction\.lag\.ms|max\.message\.bytes|retention\.ms)=.*synonyms=\{(DEFAULT_CONFIG[^ ]*)?\}$/d
+/^ (max\.compaction\.lag\.ms|max\.message\.bytes|message\.timestamp\.after\.max\.ms|retention\.ms)=.*synonyms=\{(DEFAULT_CONFIG[^ ]*)?\}$/d
 /^ (message\.id\.window\.millis|retain\.unconsumed\.(bytes|millis))=/d
 
 # All topics have the replication of the cluster, which the message says.

@@ -27,6 +27,7 @@ import io.millrace.broker.login.ScramUsers;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.member.Membership;
 import io.millrace.broker.member.OwnReplicas;
+import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.replica.ProducerIds;
@@ -144,6 +145,7 @@ final class CoreParts {
                 toShards,
                 new Topics.Limits(
                         config.defaults().partitions(),
+                        config.defaults().isPlacedByModulo() ? Placement.MODULO : Placement.RANGES,
                         limits.maxPartitionsPerTopic(),
                         limits.partitions(),
                         limits.maxBatchBytes()),

@@ -271,7 +271,7 @@ final class BadInputTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", ".", "..", "a b", "a/b", "__positions"})
+    @ValueSource(strings = {"", ".", "..", "a b", "a/b", "__consumer_offsets"})
     void refusesIllegalTopicNames(String name) {
         refused(
                 ErrorCode.INVALID_TOPIC_NAME,

@@ -86,16 +86,17 @@ public final class Admin {
     }
 
     private TopicDescription create(NewTopic topic, boolean validateOnly) {
-        CreateTopicRequest request = CreateTopicRequest.newBuilder()
+        CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder()
                 .setName(topic.name())
                 .setPartitions(topic.partitions())
                 .setReplication(topic.replication())
-                .setPlacement(Wire.placement(topic.placement()))
                 .putAllConfig(topic.config())
                 .setBeside(topic.beside())
-                .setValidateOnly(validateOnly)
-                .build();
-        return Wire.topic(brokers.call(Unary.CREATE_TOPIC, request).getTopic());
+                .setValidateOnly(validateOnly);
+        if (!topic.hasDefaultPlacement()) {
+            request.setPlacement(Wire.placement(topic.placement()));
+        }
+        return Wire.topic(brokers.call(Unary.CREATE_TOPIC, request.build()).getTopic());
     }
 
     /** Returns all topics, sorted by name, without the offsets and sizes of their partitions. */
@@ -145,8 +146,8 @@ public final class Admin {
     }
 
     /**
-     * Adds partitions to a topic. Records of a key may be in another partition afterwards. Topics with placement ranges,
-     * or with work queues that keep the order of each key, cannot get more partitions.
+     * Adds partitions to a topic. Records of a key may be in another partition afterwards. Topics with
+     * work queues that keep the order of each key, cannot get more partitions.
      *
      * @param count the number of partitions afterwards
      */

@@ -86,7 +86,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                 around.nanos(),
                 config.defaults().requestTimeout(),
                 limits.maxResponseBytes(),
-                kafka.createsTopics(),
+                config,
                 traffic,
                 new ApiTimes(around.metrics(), around.nanos()));
         ScheduledThreadPoolExecutor groupThread = new ScheduledThreadPoolExecutor(1, threads("kafka-groups"));

@@ -57,13 +57,13 @@ class AdminClientTest {
                     .singleElement()
                     .satisfies(node -> assertThat(node.port()).isEqualTo(broker.port()));
             NewTopic wanted = new NewTopic("orders", Optional.of(3), Optional.empty())
-                    .configs(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"));
+                    .configs(Map.of("cleanup.policy", "compact,delete", "segment.bytes", "1048576"));
             get(admin.createTopics(List.of(wanted)).all());
             assertThatThrownBy(() -> get(admin.createTopics(List.of(wanted)).all()))
                     .isInstanceOf(ExecutionException.class)
                     .hasCauseInstanceOf(TopicExistsException.class);
             assertThatThrownBy(() -> get(admin.createTopics(List.of(
-                                    new NewTopic("packed", 1, (short) 1).configs(Map.of("compression.type", "zstd"))))
+                                    new NewTopic("packed", 1, (short) 1).configs(Map.of("compression.type", "rar"))))
                             .all()))
                     .hasCauseInstanceOf(InvalidConfigurationException.class);
 
@@ -80,7 +80,7 @@ class AdminClientTest {
                     .allSatisfy(partition -> assertThat(partition.isr()).hasSize(1));
             ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
             Config config = of(get(admin.describeConfigs(List.of(resource)).all()), resource);
-            assertThat(config.get("cleanup.policy").value()).isEqualTo("compact");
+            assertThat(config.get("cleanup.policy").value()).isEqualTo("compact,delete");
             assertThat(config.get("segment.bytes").value()).isEqualTo("1048576");
             assertThat(config.get("segment.bytes").isDefault()).isFalse();
             assertThat(config.get("max.message.bytes").isDefault()).isTrue();

@@ -1,6 +1,7 @@
 package io.millrace.kafka;
 
 import io.millrace.broker.cluster.LeaderTable.Leader;
+import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -79,7 +80,10 @@ final class ClusterView implements Routes, ClusterHealth {
                 System::nanoTime,
                 Duration.ofSeconds(30),
                 1 << 20,
-                false,
+                new ConfigLoader(1, 256L << 20)
+                        .set("data-directory", ".")
+                        .set("kafka.auto-create-topics", "false")
+                        .load(),
                 null,
                 times);
         Api api = Objects.requireNonNull(new Apis(seen, GroupApis.all(seen, null)).get(request.apiKey()));

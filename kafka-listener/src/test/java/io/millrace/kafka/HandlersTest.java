@@ -214,7 +214,8 @@ class HandlersTest {
         topic("empty", Map.of());
         int current = metadata("[{name: 'empty'}]")
                 .topics()
-                .find("empty")
+                .iterator()
+                .next()
                 .partitions()
                 .get(0)
                 .leaderEpoch();

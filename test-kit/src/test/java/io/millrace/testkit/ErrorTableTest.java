@@ -135,7 +135,11 @@ class ErrorTableTest {
                         ErrorCode.INVALID_TOPIC_NAME,
                         "topic/my flights",
                         () -> create("my flights")),
-                new Row("create '__own'", ErrorCode.INVALID_TOPIC_NAME, "topic/__own", () -> create("__own")),
+                new Row(
+                        "create '__consumer_offsets'",
+                        ErrorCode.INVALID_TOPIC_NAME,
+                        "topic/__consumer_offsets",
+                        () -> create("__consumer_offsets")),
                 new Row(
                         "create with a name of 300 characters",
                         ErrorCode.INVALID_TOPIC_NAME,

@@ -312,10 +312,18 @@ public record BrokerConfig(
     }
 
     /**
+     * @param kafkaPartitions of a topic that a Kafka client creates
+     * @param isPlacedByModulo whether the placement of topics is modulo instead of ranges
      * @param retentionTime zero: unlimited
      * @param retentionBytes of a partition; 0: unlimited
      */
-    public record Defaults(int partitions, Duration requestTimeout, Duration retentionTime, long retentionBytes) {
+    public record Defaults(
+            int partitions,
+            int kafkaPartitions,
+            boolean isPlacedByModulo,
+            Duration requestTimeout,
+            Duration retentionTime,
+            long retentionBytes) {
         public Defaults {
             Settings.DEFAULT_PARTITIONS.check(partitions);
             Settings.REQUEST_TIMEOUT.check(requestTimeout);

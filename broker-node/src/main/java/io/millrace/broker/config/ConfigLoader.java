@@ -191,7 +191,9 @@ public final class ConfigLoader {
                         value(Settings.PRODUCER_EXPIRY),
                         value(Settings.STALL_TIME)),
                 new BrokerConfig.Defaults(
-                        value(Settings.DEFAULT_PARTITIONS),
+                        valueOr(Settings.DEFAULT_PARTITIONS, 4),
+                        valueOr(Settings.DEFAULT_PARTITIONS, 1),
+                        isPlacedByModulo(),
                         value(Settings.REQUEST_TIMEOUT),
                         value(Settings.RETENTION_TIME),
                         value(Settings.RETENTION_BYTES)),
@@ -306,6 +308,14 @@ public final class ConfigLoader {
                 .map(String::strip)
                 .filter(item -> !item.isEmpty())
                 .toList();
+    }
+
+    private boolean isPlacedByModulo() {
+        return switch (value(Settings.DEFAULT_PLACEMENT).toLowerCase(Locale.ROOT)) {
+            case "modulo" -> true;
+            case "ranges" -> false;
+            default -> throw Settings.DEFAULT_PLACEMENT.refused("is neither ranges nor modulo");
+        };
     }
 
     private boolean isTrue(Setting<String> setting) {

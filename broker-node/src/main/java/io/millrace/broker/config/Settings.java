@@ -219,8 +219,17 @@ public final class Settings {
             "30s",
             "Time for which a slow client may hold memory that other clients wait for. Then it loses its connection or stream."
                     + " A client that stops within a request has a tenth of this time.");
-    public static final Setting<Integer> DEFAULT_PARTITIONS =
-            Setting.number("defaults.partitions", 1, 10_000, "4", "Default number of partitions of a new topic.");
+    public static final Setting<Integer> DEFAULT_PARTITIONS = Setting.number(
+            "defaults.partitions",
+            1,
+            10_000,
+            AUTO,
+            "Default number of partitions of a new topic. auto: 4, and 1 for topics that Kafka's clients create.");
+    public static final Setting<String> DEFAULT_PLACEMENT = Setting.text(
+            "defaults.placement",
+            "ranges",
+            "Default placement of a new topic: ranges, or modulo, which assigns keys to partitions as Kafka's Java"
+                    + " producer does. Topics that Kafka's clients create always have modulo.");
     public static final Setting<Duration> REQUEST_TIMEOUT = Setting.duration(
             "defaults.request-timeout",
             Duration.ofMillis(100),
@@ -461,6 +470,7 @@ public final class Settings {
             PRODUCER_EXPIRY,
             STALL_TIME,
             DEFAULT_PARTITIONS,
+            DEFAULT_PLACEMENT,
             REQUEST_TIMEOUT,
             RETENTION_TIME,
             RETENTION_BYTES,

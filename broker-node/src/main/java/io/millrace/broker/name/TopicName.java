@@ -4,9 +4,10 @@ import com.google.common.base.CharMatcher;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The rules for the names of topics, groups and queues. Pure. */
+/** The rules for the names of topics and queues. Pure. */
 public final class TopicName {
     public static final int MAX_LENGTH = 249;
     private static final int MAX_QUEUE_BYTES = 255;
@@ -16,6 +17,10 @@ public final class TopicName {
             .or(CharMatcher.anyOf("._-"))
             .negate()
             .precomputed();
+
+    /** Kafka's internal topics. Its clients and tools read them in formats of their own. */
+    private static final Set<String> RESERVED =
+            Set.of("__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata");
 
     private TopicName() {}
 
@@ -27,22 +32,16 @@ public final class TopicName {
                     "A topic name has 1 to " + MAX_LENGTH
                             + " of the characters a-z A-Z 0-9 . _ - and is not '.' or '..'.");
         }
-        if (name.startsWith("__")) {
-            return refused(name, "Names that begin with '__' are reserved; choose another.");
+        if (RESERVED.contains(name)) {
+            return refused(
+                    name, "The name is reserved, because Apache Kafka uses it for an internal topic. Choose another.");
         }
         return null;
     }
 
-    /** Returns why a group must not have this name; null: it may. Programs for Kafka use names with any characters. */
-    public static @Nullable Fault groupFault(QualifiedName group) {
-        String name = group.name();
-        int maxBytes = MAX_LENGTH - (group.key().length() - name.length()); // shards store it with its namespace
-        return isFree(name, maxBytes)
-                ? null
-                : Fault.of(
-                        ErrorCode.INVALID_GROUP_NAME,
-                        GroupName.resource(printable(name)),
-                        "A group name has 1 to " + maxBytes + " bytes in UTF-8 and no control characters.");
+    /** Whether a cluster with formats 1 or 2 can have a topic of this valid name. */
+    public static boolean isOldTopicName(String name) {
+        return !name.startsWith("__");
     }
 
     /** Whether a name has only printable characters. Control characters could forge lines of a log. */
@@ -85,7 +84,8 @@ public final class TopicName {
         return ILLEGAL.replaceFrom(text, '-');
     }
 
-    private static boolean isLegal(String name) {
+    /** Whether the length and the characters of a topic name are valid. It may still be reserved. */
+    public static boolean isLegal(String name) {
         return !name.isEmpty()
                 && name.length() <= MAX_LENGTH
                 && ILLEGAL.matchesNoneOf(name)

@@ -43,7 +43,7 @@ final class ConfigLoaderTest {
                                 100_000,
                                 Duration.ofDays(7),
                                 Duration.ofSeconds(30)),
-                        new BrokerConfig.Defaults(4, Duration.ofSeconds(30), Duration.ZERO, 0),
+                        new BrokerConfig.Defaults(4, 1, false, Duration.ofSeconds(30), Duration.ZERO, 0),
                         new BrokerConfig.Kafka(
                                 ProtocolPort.usual(9092),
                                 "127.0.0.1",

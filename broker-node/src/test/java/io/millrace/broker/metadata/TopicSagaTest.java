@@ -18,6 +18,7 @@ import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.replica.SharedChanges;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
@@ -66,6 +67,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -119,7 +121,7 @@ final class TopicSagaTest {
                     metadata,
                     partitions,
                     ShardCommands.alone(partitions, 100, System::nanoTime),
-                    new Topics.Limits(4, 100, 150, 1 << 20),
+                    new Topics.Limits(4, Placement.RANGES, 100, 150, 1 << 20),
                     new TopicConfigs(1 << 20, TopicRetention.defaults(Duration.ZERO, 0)),
                     new Random(1),
                     System::nanoTime);
@@ -266,6 +268,58 @@ final class TopicSagaTest {
         }
     }
 
+    private static List<Topics.Request> requests(int count, int partitions) {
+        return IntStream.range(0, count)
+                .mapToObj(number -> new Topics.Request("t" + number, partitions, 1, Placement.MODULO, Map.of(), ""))
+                .toList();
+    }
+
+    private static List<String> codes(List<ItemResult<Topic>> results) {
+        return results.stream()
+                .map(ItemResult::fault)
+                .map(fault -> fault == null ? "OK" : fault.code().name())
+                .toList();
+    }
+
+    @Test
+    void theTopicsOfOneRequestShareLogEntries() {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.metadata.raiseFormats(Formats.SECOND);
+            long deadline = System.nanoTime() + LONG_NANOS;
+            int metadataEntries = life.metadataLogged.entries().size();
+            int dataEntries = life.dataLogged.entries().size();
+            assertThat(codes(life.topics.createAll(Caller.BROKER, requests(100, 1), false, deadline)))
+                    .hasSize(100)
+                    .containsOnly("OK");
+            assertThat(life.shard.partitions()).hasSize(100);
+            assertThat(life.dataLogged.entries()).hasSize(dataEntries + 1);
+
+            List<Topics.Deletion> deletions = IntStream.range(0, 100)
+                    .mapToObj(number -> new Topics.Deletion("t" + number, null))
+                    .toList();
+            assertThat(codes(life.topics.deleteAll(Caller.BROKER, deletions, deadline)))
+                    .containsOnly("OK");
+            assertThat(life.shard.partitions()).isEmpty();
+            assertThat(life.metadata.image().topics().all()).isEmpty();
+            assertThat(life.metadataLogged.entries()).hasSizeLessThan(metadataEntries + 20);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1", "2"})
+    void eachTopicOfARequestHasItsOwnResultAndAllCountAgainstTheLimit(int formats) {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.metadata.raiseFormats(formats);
+            long deadline = System.nanoTime() + LONG_NANOS;
+            life.topics.create(Caller.BROKER, requests(2, 1).get(1), false, deadline);
+            for (boolean validateOnly : List.of(true, false)) {
+                assertThat(codes(life.topics.createAll(Caller.BROKER, requests(4, 60), validateOnly, deadline)))
+                        .containsExactly("OK", "TOPIC_ALREADY_EXISTS", "OK", "INVALID_REQUEST");
+            }
+            assertThat(life.shard.partitions()).hasSize(121);
+        }
+    }
+
     /** Runs with each shard cut at each of its steps. */
     @Retention(RetentionPolicy.RUNTIME)
     @ParameterizedTest
@@ -299,6 +353,23 @@ final class TopicSagaTest {
                 assertThat(topic.state()).isEqualTo(Topic.State.LIVE);
             }
             assertThat(next.shard.partitions()).hasSize(5);
+        }
+    }
+
+    @CutAtEachStep
+    void theTopicsOfOneRequestAreFinishedOrNeverWere(String where, Step step, int n) {
+        try (Life first = new Life(Hook.NONE, Hook.NONE)) {
+            first.metadata.raiseFormats(Formats.SECOND);
+        }
+        try (Life cut = new Life(crash(where.equals("metadata"), step, n), crash(where.equals("data"), step, n))) {
+            assertThat(codes(cut.topics.createAll(Caller.BROKER, requests(3, 2), false, cut.deadline())))
+                    .doesNotContain("OK");
+        }
+        try (Life next = new Life(Hook.NONE, Hook.NONE)) {
+            assertThat(next.topics.reconcile(LONG_NANOS)).isZero();
+            List<Topic> topics = next.metadata.image().topics().all();
+            assertThat(topics).allMatch(topic -> topic.state() == Topic.State.LIVE);
+            assertThat(next.shard.partitions()).hasSize(2 * topics.size());
         }
     }
 

@@ -39,8 +39,8 @@ final class TopicAlterCommand extends ClientCommand {
     @Option(
             names = "--partitions",
             paramLabel = "N",
-            description = "Number of partitions afterwards. They can only be added, and not with placement ranges"
-                    + " or work queues that keep the order of each key. Records of a key may be in another"
+            description = "Number of partitions afterwards. They can only be added, and not to a topic with"
+                    + " work queues that keep the order of each key. Records of a key may be in another"
                     + " partition afterwards.")
     private int partitions;
 
@@ -63,6 +63,7 @@ final class TopicAlterCommand extends ClientCommand {
             terminal.out()
                     .println("topic " + grown.name() + " has "
                             + grown.partitions().size() + " partitions");
+            PlacementNote.of(grown).ifPresent(terminal.err()::println);
             if (set.isEmpty() && reset.isEmpty()) {
                 return ExitCode.OK;
             }

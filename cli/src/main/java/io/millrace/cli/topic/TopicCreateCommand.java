@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Examples:",
-            "  millrace topic create flights --partitions 6",
+            "  millrace topic create flights --partitions 8",
             "  millrace topic create orders --partitions 12 --placement modulo --if-not-exists",
             "  millrace topic create clicks --config timestamp.type=LogAppendTime --validate-only"
         })
@@ -47,10 +47,9 @@ final class TopicCreateCommand extends ClientCommand {
     @Option(
             names = "--placement",
             paramLabel = "HOW",
-            defaultValue = "ranges",
             description = "How keys find their partition: ${COMPLETION-CANDIDATES}; client: each record names it."
-                    + " Default: ${DEFAULT-VALUE}.")
-    private Placement placement = Placement.RANGES;
+                    + " Default: the broker's defaults.placement, which is ranges unless it is set.")
+    private @Nullable Placement placement;
 
     @Option(
             names = {"-c", "--config"},
@@ -89,15 +88,20 @@ final class TopicCreateCommand extends ClientCommand {
                 name,
                 partitions == null ? 0 : partitions,
                 replication == null ? 0 : replication,
-                placement,
+                placement == null ? Placement.RANGES : placement,
                 config,
-                beside);
+                beside,
+                placement == null);
         if (validateOnly) {
-            terminal.out().println("valid: " + summary(admin.validateTopic(topic)) + "; nothing was made");
+            TopicDescription valid = admin.validateTopic(topic);
+            terminal.out().println("valid: " + summary(valid) + "; nothing was made");
+            PlacementNote.of(valid).ifPresent(terminal.err()::println);
             return ExitCode.OK;
         }
         try {
-            terminal.out().println("created " + summary(admin.createTopic(topic)));
+            TopicDescription created = admin.createTopic(topic);
+            terminal.out().println("created " + summary(created));
+            PlacementNote.of(created).ifPresent(terminal.err()::println);
         } catch (MillraceException e) {
             if (!ifNotExists || e.code() != ErrorCode.TOPIC_ALREADY_EXISTS) {
                 throw e;

@@ -1,5 +1,6 @@
 package io.millrace.kafka.api;
 
+import io.millrace.kafka.api.message.Features;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
@@ -22,6 +23,6 @@ public final class ApiVersions {
                     .setMaxVersion(api.highest()));
         }
         return CompletableFuture.completedFuture(
-                new ApiVersionsResponseData().setErrorCode(error).setApiKeys(versions));
+                Features.addTo(new ApiVersionsResponseData().setErrorCode(error).setApiKeys(versions)));
     }
 }

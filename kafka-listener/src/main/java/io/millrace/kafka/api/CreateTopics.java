@@ -2,17 +2,24 @@ package io.millrace.kafka.api;
 
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.topic.Topics;
-import io.millrace.error.FaultException;
+import io.millrace.error.Fault;
 import io.millrace.kafka.api.call.Call;
-import io.millrace.kafka.fault.ErrorTable;
+import io.millrace.kafka.api.message.Assignments;
+import io.millrace.kafka.api.message.Distinct;
+import io.millrace.kafka.api.message.RefusalException;
+import io.millrace.kafka.api.message.ResponseItems;
+import io.millrace.kafka.api.message.TopicBatch;
 import io.millrace.kafka.fault.KafkaError;
-import io.millrace.kafka.settings.TopicSettings;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
@@ -30,74 +37,108 @@ record CreateTopics(KafkaCore core) implements Api.Handler<CreateTopicsRequestDa
     public CompletableFuture<CreateTopicsResponseData> answer(CreateTopicsRequestData request, Call call) {
         return KafkaCore.run(core.calls(), () -> {
             CreateTopicsResponseData response = new CreateTopicsResponseData();
-            long deadline = core.deadline(request.timeoutMs());
-            request.topics()
-                    .forEach(topic -> response.topics().add(create(call, topic, request.validateOnly(), deadline)));
+            response.topics()
+                    .addAll(new Batch(core, request, call, new HashMap<>())
+                            .run(new Distinct<>(request.topics(), CreatableTopic::name)));
             return response;
         });
     }
 
-    private CreatableTopicResult create(Call call, CreatableTopic wanted, boolean validateOnly, long deadline) {
-        if (!wanted.assignments().isEmpty()) {
-            return failed(wanted, KafkaError.INVALID_REPLICA_ASSIGNMENT, "Replicas are placed by the cluster.");
+    /** @param configs the settings in the response, by those that were set: most topics share them */
+    private record Batch(
+            KafkaCore core,
+            CreateTopicsRequestData request,
+            Call call,
+            Map<List<Map<String, String>>, List<CreatableTopicConfigs>> configs)
+            implements TopicBatch<CreatableTopic, Topics.Request, CreatableTopicResult> {
+        @Override
+        public RefusalException refusal(CreatableTopic wanted, Fault fault) {
+            return RefusalException.of(wanted.name(), fault);
         }
-        if (wanted.numPartitions() == 0 || wanted.numPartitions() < KafkaCore.NONE) {
-            return failed(wanted, KafkaError.INVALID_PARTITIONS, "A topic has at least one partition.");
+
+        @Override
+        public Topics.Request check(CreatableTopic wanted) throws RefusalException {
+            int partitions = wanted.numPartitions();
+            int replication = wanted.replicationFactor();
+            if (!wanted.assignments().isEmpty()) {
+                replication = assignedReplication(wanted);
+                partitions = wanted.assignments().size();
+            }
+            if (partitions == 0 || partitions < KafkaCore.NONE) {
+                throw new RefusalException(KafkaError.INVALID_PARTITIONS, "A topic has at least one partition.");
+            }
+            if (replication == 0 || replication < KafkaCore.NONE) {
+                throw new RefusalException(KafkaError.INVALID_REPLICATION_FACTOR, "A topic has at least one replica.");
+            }
+            Map<String, @Nullable String> values = new HashMap<>();
+            wanted.configs().forEach(config -> values.put(config.name(), config.value()));
+            TopicChanges.Settings settings = SettingChanges.translate(core, values);
+            return new Topics.Request(
+                    wanted.name(),
+                    partitions == KafkaCore.NONE ? core.config().defaults().kafkaPartitions() : partitions,
+                    Math.max(0, replication),
+                    Placement.MODULO,
+                    settings.set(),
+                    "",
+                    settings.foreign());
         }
-        if (wanted.replicationFactor() == 0 || wanted.replicationFactor() < KafkaCore.NONE) {
-            return failed(wanted, KafkaError.INVALID_REPLICATION_FACTOR, "A topic has at least one replica.");
+
+        /** Checks the assignment of a topic, and returns the number of replicas of each partition. */
+        private int assignedReplication(CreatableTopic wanted) throws RefusalException {
+            if (wanted.numPartitions() != KafkaCore.NONE || wanted.replicationFactor() != KafkaCore.NONE) {
+                throw new RefusalException(
+                        KafkaError.INVALID_REQUEST,
+                        "With an assignment, the number of partitions and the replication factor must be -1.");
+            }
+            int[] numbers = wanted.assignments().stream()
+                    .mapToInt(CreatableReplicaAssignment::partitionIndex)
+                    .sorted()
+                    .toArray();
+            if (IntStream.range(0, numbers.length).anyMatch(i -> numbers[i] != i)) {
+                throw Assignments.invalid("The assignment must name each partition from 0 on exactly once.");
+            }
+            List<List<Integer>> brokers = wanted.assignments().stream()
+                    .map(CreatableReplicaAssignment::brokerIds)
+                    .toList();
+            Assignments.check(brokers, brokers.get(0).size(), core.image());
+            return brokers.get(0).size();
         }
-        try {
-            Map<String, @Nullable String> settings = new HashMap<>();
-            wanted.configs().forEach(config -> settings.put(config.name(), config.value()));
-            TopicSettings.Wanted divided =
-                    TopicSettings.wanted(settings, core.image().replication() / 2 + 1);
-            Topic topic = core.core()
+
+        @Override
+        public List<ItemResult<Topic>> execute(List<Topics.Request> requests) {
+            return core.core()
                     .topics()
-                    .create(
-                            call.caller(),
-                            new Topics.Request(
-                                    wanted.name(),
-                                    Math.max(0, wanted.numPartitions()),
-                                    Math.max(0, wanted.replicationFactor()),
-                                    Placement.MODULO,
-                                    divided.ours(),
-                                    "",
-                                    divided.foreign()),
-                            validateOnly,
-                            deadline);
-            return created(topic, call.version());
-        } catch (IllegalArgumentException e) {
-            return failed(wanted, KafkaError.INVALID_CONFIG, e.getMessage());
-        } catch (FaultException e) {
-            return failed(
-                    wanted,
-                    ErrorTable.code(e.fault().code(), ErrorTable.Family.ADMIN, false),
-                    TopicFaults.message(wanted.name(), e.fault()));
+                    .createAll(call.caller(), requests, request.validateOnly(), core.deadline(request.timeoutMs()));
         }
-    }
 
-    private CreatableTopicResult created(Topic topic, short version) {
-        CreatableTopicResult result =
-                new CreatableTopicResult().setName(topic.name()).setTopicId(KafkaCore.id(topic));
-        if (version < FIRST_WITH_DETAILS) {
-            return result;
+        @Override
+        public CreatableTopicResult succeeded(CreatableTopic wanted, Topic topic) {
+            CreatableTopicResult result =
+                    ResponseItems.createdTopic().setName(topic.name()).setTopicId(KafkaCore.id(topic));
+            if (call.version() < FIRST_WITH_DETAILS) {
+                return result;
+            }
+            return result.setNumPartitions(topic.partitions().size())
+                    .setReplicationFactor((short) topic.replication())
+                    .setConfigs(configs.computeIfAbsent(
+                            List.of(topic.config(), topic.foreignConfig()), set -> shown(topic)));
         }
-        List<CreatableTopicConfigs> configs = core.settings(topic).values().stream()
-                .map(setting -> new CreatableTopicConfigs()
-                        .setName(setting.name())
-                        .setValue(setting.value())
-                        .setConfigSource(setting.source().code()))
-                .toList();
-        return result.setNumPartitions(topic.partitions().size())
-                .setReplicationFactor((short) topic.replication())
-                .setConfigs(configs);
-    }
 
-    private static CreatableTopicResult failed(CreatableTopic wanted, short error, @Nullable String message) {
-        return new CreatableTopicResult()
-                .setName(wanted.name())
-                .setErrorCode(error)
-                .setErrorMessage(message);
+        private List<CreatableTopicConfigs> shown(Topic topic) {
+            return core.settings().shown(topic).values().stream()
+                    .map(setting -> new CreatableTopicConfigs()
+                            .setName(setting.name())
+                            .setValue(setting.value())
+                            .setConfigSource(setting.source().code()))
+                    .toList();
+        }
+
+        @Override
+        public CreatableTopicResult failed(CreatableTopic wanted, RefusalException refusal) {
+            return ResponseItems.createdTopic()
+                    .setName(wanted.name())
+                    .setErrorCode(refusal.error())
+                    .setErrorMessage(refusal.getMessage());
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.millrace.kafka.api;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.message.AuthorizedOperations;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +28,9 @@ record DescribeCluster(KafkaCore core) implements Api.Handler<DescribeClusterReq
                                 .setIsFenced(!live.contains(broker))
                                 .setRack(broker.rack().isEmpty() ? null : broker.rack()));
             }
+        }
+        if (request.includeClusterAuthorizedOperations()) {
+            response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(call.caller()));
         }
         return CompletableFuture.completedFuture(response);
     }

@@ -8,19 +8,29 @@ import io.millrace.kafka.api.call.Call;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Returns the size of each replica on this broker. Kafka's tools show it as the size of a topic. */
 record DescribeLogDirs(KafkaCore core) implements Api.Handler<DescribeLogDirsRequestData> {
+    private static final Logger LOG = LoggerFactory.getLogger(DescribeLogDirs.class);
+
     /** A broker has one data directory, and clients do not need its path. */
     private static final String DIRECTORY = "data";
 
@@ -28,9 +38,18 @@ record DescribeLogDirs(KafkaCore core) implements Api.Handler<DescribeLogDirsReq
     public CompletableFuture<DescribeLogDirsResponseData> answer(DescribeLogDirsRequestData request, Call call) {
         return KafkaCore.run(core.reads(), () -> {
             DescribeLogDirsResult directory = new DescribeLogDirsResult().setLogDir(DIRECTORY);
+            if (call.caller().may(Operation.DESCRIBE, Resource.CLUSTER)) {
+                addDiskSizes(directory);
+            }
+            Map<String, Set<Integer>> requested = new HashMap<>();
+            if (request.topics() != null) {
+                request.topics()
+                        .forEach(topic -> requested
+                                .computeIfAbsent(topic.topic(), name -> new HashSet<>())
+                                .addAll(topic.partitions()));
+            }
             for (Topic topic : core.topics(call)) {
-                DescribableLogDirTopic wanted =
-                        request.topics() == null ? null : request.topics().find(topic.name());
+                Set<Integer> wanted = requested.get(topic.name());
                 boolean isWanted = request.topics() == null || wanted != null;
                 if (isWanted && call.caller().may(Operation.DESCRIBE, Resource.topic(topic.name()))) {
                     List<DescribeLogDirsPartition> partitions = partitions(topic, wanted);
@@ -47,11 +66,21 @@ record DescribeLogDirs(KafkaCore core) implements Api.Handler<DescribeLogDirsReq
         });
     }
 
+    /** The sizes stay unknown if the file system does not report them. */
+    private void addDiskSizes(DescribeLogDirsResult directory) {
+        try {
+            FileStore disk = Files.getFileStore(core.config().dataDirectory());
+            directory.setTotalBytes(disk.getTotalSpace()).setUsableBytes(disk.getUsableSpace());
+        } catch (IOException e) {
+            LOG.debug("The size of the data directory's file system cannot be read", e);
+        }
+    }
+
     /** @param wanted null: all partitions */
-    private List<DescribeLogDirsPartition> partitions(Topic topic, @Nullable DescribableLogDirTopic wanted) {
+    private List<DescribeLogDirsPartition> partitions(Topic topic, @Nullable Set<Integer> wanted) {
         List<DescribeLogDirsPartition> found = new ArrayList<>();
         for (int number = 0; number < topic.partitions().size(); number++) {
-            PartitionStatus status = wanted == null || wanted.partitions().contains(number)
+            PartitionStatus status = wanted == null || wanted.contains(number)
                     ? status(topic.partitions().get(number).shard(), new PartitionId(topic.id(), number))
                     : null;
             if (status != null) {

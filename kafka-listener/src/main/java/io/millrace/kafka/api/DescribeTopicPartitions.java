@@ -5,6 +5,8 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.message.AuthorizedOperations;
+import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import java.util.ArrayList;
@@ -25,6 +27,14 @@ record DescribeTopicPartitions(KafkaCore core) implements Api.Handler<DescribeTo
     @Override
     public CompletableFuture<DescribeTopicPartitionsResponseData> answer(
             DescribeTopicPartitionsRequestData request, Call call) {
+        // A page is small, but all names are sorted for it.
+        int names = request.topics().isEmpty()
+                ? core.image().topics().size()
+                : request.topics().size();
+        return core.build(names, () -> page(request, call));
+    }
+
+    private DescribeTopicPartitionsResponseData page(DescribeTopicPartitionsRequestData request, Call call) {
         DescribeTopicPartitionsResponseData response = new DescribeTopicPartitionsResponseData();
         String first = request.cursor() == null ? "" : request.cursor().topicName();
         int left = Math.min(MAX_PARTITIONS, Math.max(1, request.responsePartitionLimit()));
@@ -51,7 +61,7 @@ record DescribeTopicPartitions(KafkaCore core) implements Api.Handler<DescribeTo
                 break;
             }
         }
-        return CompletableFuture.completedFuture(response);
+        return response;
     }
 
     /** Returns the names of the requested topics, sorted: the cursor continues in this order. */
@@ -75,15 +85,18 @@ record DescribeTopicPartitions(KafkaCore core) implements Api.Handler<DescribeTo
     }
 
     private DescribeTopicPartitionsResponseTopic describe(Call call, String name, int from, int most) {
-        DescribeTopicPartitionsResponseTopic result = new DescribeTopicPartitionsResponseTopic().setName(name);
+        DescribeTopicPartitionsResponseTopic result =
+                ResponseItems.describedTopic().setName(name);
         try {
-            Topic topic = core.core().partitions().topic(call.caller(), name);
+            Topic topic = core.liveTopic(call, name);
             List<DescribeTopicPartitionsResponsePartition> partitions = new ArrayList<>();
             int end = Math.min(topic.partitions().size(), from + most);
             for (int number = from; number < end; number++) {
                 partitions.add(partition(topic, number));
             }
-            return result.setTopicId(KafkaCore.id(topic)).setPartitions(partitions);
+            return result.setTopicId(KafkaCore.id(topic))
+                    .setPartitions(partitions)
+                    .setTopicAuthorizedOperations(AuthorizedOperations.ofTopic(call.caller(), name));
         } catch (FaultException e) {
             return result.setErrorCode(ErrorTable.code(e.fault().code(), ErrorTable.Family.READ, false));
         }

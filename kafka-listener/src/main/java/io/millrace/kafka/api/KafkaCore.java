@@ -1,14 +1,18 @@
 package io.millrace.kafka.api;
 
+import io.millrace.broker.access.Operation;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.LeaderTable.Leader;
+import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.TopicName;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.metrics.ApiTimes;
@@ -19,7 +23,6 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -36,7 +39,6 @@ import org.jspecify.annotations.Nullable;
  * @param listener the name of the listener whose addresses are returned to clients
  * @param calls runs blocking calls
  * @param reads runs reads of records
- * @param createsTopics whether a metadata request for a missing topic creates it
  */
 public record KafkaCore(
         Core core,
@@ -49,10 +51,13 @@ public record KafkaCore(
         LongSupplier nanos,
         Duration requestTimeout,
         int maxResponseBytes,
-        boolean createsTopics,
+        BrokerConfig config,
         Traffic traffic,
         ApiTimes times) {
     static final int NONE = -1;
+
+    /** Maximum number of partitions or settings in a response that is built on the event loop. */
+    static final int MAX_INLINE_ITEMS = 2_000;
 
     /** Returns the core for clients of another listener, which are told other addresses. */
     public KafkaCore of(String otherListener) {
@@ -67,7 +72,7 @@ public record KafkaCore(
                 nanos,
                 requestTimeout,
                 maxResponseBytes,
-                createsTopics,
+                config,
                 traffic,
                 times);
     }
@@ -163,13 +168,8 @@ public record KafkaCore(
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
     }
 
-    /** Returns the settings of a topic under Kafka's names. */
-    SortedMap<String, TopicSettings.Shown> settings(Topic topic) {
-        return TopicSettings.shown(
-                core.topics().effectiveConfig(topic).asMap(),
-                topic.config(),
-                topic.foreignConfig(),
-                image().replication() / 2 + 1);
+    TopicSettings settings() {
+        return new TopicSettings(core.topics().configs(), image().replication() / 2 + 1);
     }
 
     static Uuid id(Topic topic) {
@@ -195,6 +195,30 @@ public record KafkaCore(
             return CompletableFuture.supplyAsync(work, pool);
         } catch (RejectedExecutionException | FaultException e) {
             return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /**
+     * Builds a response that needs no blocking call: at once if it is small, otherwise on another thread.
+     *
+     * @param items at least the number of partitions or settings that the work visits
+     */
+    <T> CompletableFuture<T> build(long items, Supplier<T> work) {
+        return items <= MAX_INLINE_ITEMS ? CompletableFuture.completedFuture(work.get()) : run(calls, work);
+    }
+
+    /** Returns a LIVE topic that the client may describe. An illegal name is not an unknown one, which clients retry. */
+    Topic liveTopic(Call call, String name) {
+        requireLegal(call, Operation.DESCRIBE, name);
+        return core.partitions().topic(call.caller(), name);
+    }
+
+    /** Throws INVALID_TOPIC_NAME for an illegal name. As in Kafka, a missing right takes precedence. */
+    static void requireLegal(Call call, Operation operation, String name) {
+        Fault fault = TopicName.isLegal(name) ? null : TopicName.fault(name);
+        if (fault != null) {
+            call.caller().requireTopic(operation, name);
+            throw fault.asException();
         }
     }
 

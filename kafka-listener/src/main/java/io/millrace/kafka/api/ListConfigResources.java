@@ -24,22 +24,28 @@ record ListConfigResources(KafkaCore core) implements Api.Handler<ListConfigReso
     @Override
     public CompletableFuture<ListConfigResourcesResponseData> answer(
             ListConfigResourcesRequestData request, Call call) {
+        return core.build(core.image().topics().size(), () -> list(request, call));
+    }
+
+    private ListConfigResourcesResponseData list(ListConfigResourcesRequestData request, Call call) {
         ListConfigResourcesResponseData response = new ListConfigResourcesResponseData();
         List<Byte> wanted = call.version() == 0
                 ? List.of(CLIENT_METRICS)
                 : request.resourceTypes().isEmpty() ? ALL : request.resourceTypes();
         if (!call.caller().may(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER)) {
+            call.caller().reportRefusal(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER);
             response.setErrorCode(KafkaError.CLUSTER_AUTHORIZATION_FAILED);
         } else if (!ALL.containsAll(wanted)) {
             response.setErrorCode(KafkaError.UNSUPPORTED_VERSION);
         } else {
             response.setConfigResources(wanted.stream()
+                    .distinct()
                     .flatMap(type -> names(call, type)
                             .map(name ->
                                     new ConfigResource().setResourceType(type).setResourceName(name)))
                     .toList());
         }
-        return CompletableFuture.completedFuture(response);
+        return response;
     }
 
     private Stream<String> names(Call call, byte type) {

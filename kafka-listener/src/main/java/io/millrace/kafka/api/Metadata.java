@@ -7,10 +7,14 @@ import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.FaultException;
+import io.millrace.error.Fault;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.message.AuthorizedOperations;
+import io.millrace.kafka.api.message.Distinct;
+import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import java.util.Collection;
@@ -40,25 +44,45 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
     /** In earlier versions, every metadata request for a topic creates the topic. */
     private static final int FIRST_WITH_PERMISSION = 4;
 
+    /** An error costs as much time as the description of this number of partitions. */
+    private static final int ERROR_COST = 20;
+
     @Override
     public CompletableFuture<MetadataResponseData> answer(MetadataRequestData request, Call call) {
         if (call.caller().user().isEmpty()) {
             core.core().unready().add(call.caller(), call.clientId(), UnreadyClients.Reason.NO_LOGIN);
         }
-        List<MetadataRequestTopic> wanted = request.topics();
-        boolean isAll = wanted == null || (call.version() == 0 && wanted.isEmpty());
-        boolean creates = core.createsTopics()
-                && !isAll
+        boolean isAll = request.topics() == null
+                || (call.version() == 0 && request.topics().isEmpty());
+        List<MetadataRequestTopic> wanted = isAll ? null : new Distinct<>(request.topics(), Metadata::key).items();
+        if (wanted != null
+                && core.config().kafka().createsTopics()
                 && (call.version() < FIRST_WITH_PERMISSION || request.allowAutoTopicCreation())
-                && wanted.stream().anyMatch(topic -> isMissing(call, topic));
-        if (creates) {
-            return KafkaCore.run(core.calls(), () -> answer(call, wanted, true));
+                && wanted.stream().anyMatch(topic -> isMissing(call, topic))) {
+            return KafkaCore.run(core.calls(), () -> answer(request, call, wanted, createMissing(call, wanted)));
         }
-        List<MetadataRequestTopic> named = isAll ? null : wanted;
-        CompletableFuture<Void> elected = core.elections().ended(shards(call, named));
+        long size = size(call, wanted);
+        // A large response is likely to name every shard, and finding out would take long.
+        CompletableFuture<Void> elected = core.elections()
+                .ended(size > KafkaCore.MAX_INLINE_ITEMS ? core.image().shards().keySet() : shards(call, wanted));
         return elected.isDone()
-                ? CompletableFuture.completedFuture(answer(call, named, false))
-                : elected.thenApplyAsync(now -> answer(call, named, false), core.calls());
+                ? core.build(size, () -> answer(request, call, wanted, Map.of()))
+                : elected.thenApplyAsync(now -> answer(request, call, wanted, Map.of()), core.calls());
+    }
+
+    private static String key(MetadataRequestTopic wanted) {
+        return isById(wanted) ? "id " + wanted.topicId() : "name " + wanted.name();
+    }
+
+    /** Returns the cost of the response, in partitions. */
+    private long size(Call call, @Nullable List<MetadataRequestTopic> wanted) {
+        return wanted == null
+                ? core.image().topics().partitions()
+                : wanted.stream()
+                        .map(one -> topic(call, one))
+                        .mapToLong(topic ->
+                                topic == null ? ERROR_COST : topic.partitions().size())
+                        .sum();
     }
 
     /** Returns the shards that store the topics. */
@@ -90,8 +114,15 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
         return !isById(topic) && core.topic(call, topic.name()) == null;
     }
 
-    /** @param wanted null: all topics */
-    private MetadataResponseData answer(Call call, @Nullable List<MetadataRequestTopic> wanted, boolean creates) {
+    /**
+     * @param wanted null: all topics
+     * @param notCreated the faults of topics that could not be created, by name
+     */
+    private MetadataResponseData answer(
+            MetadataRequestData request,
+            Call call,
+            @Nullable List<MetadataRequestTopic> wanted,
+            Map<String, Fault> notCreated) {
         MetadataResponseData response =
                 new MetadataResponseData().setClusterId(core.clusterId()).setControllerId(core.controller());
         Map<Integer, Seats> seats = new HashMap<>();
@@ -100,9 +131,18 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
                     .filter(topic -> isVisible(call, topic))
                     .forEach(topic -> response.topics().add(described(topic, seats)));
         } else {
-            wanted.forEach(topic -> response.topics().add(find(call, topic, creates, seats)));
+            wanted.forEach(topic -> response.topics().add(find(call, topic, notCreated, seats)));
         }
         addBrokers(response, seats.values());
+        if (request.includeTopicAuthorizedOperations()) {
+            response.topics().stream()
+                    .filter(topic -> topic.errorCode() == KafkaError.NONE)
+                    .forEach(topic -> topic.setTopicAuthorizedOperations(
+                            AuthorizedOperations.ofTopic(call.caller(), topic.name())));
+        }
+        if (request.includeClusterAuthorizedOperations()) {
+            response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(call.caller()));
+        }
         return response;
     }
 
@@ -128,52 +168,52 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
     }
 
     private MetadataResponseTopic find(
-            Call call, MetadataRequestTopic wanted, boolean creates, Map<Integer, Seats> seats) {
-        String name = wanted.name();
-        Topic topic;
+            Call call, MetadataRequestTopic wanted, Map<String, Fault> notCreated, Map<Integer, Seats> seats) {
         if (isById(wanted)) {
-            topic = topic(call, wanted);
+            Topic topic = topic(call, wanted);
             return topic == null || !isVisible(call, topic)
-                    ? new MetadataResponseTopic().setTopicId(wanted.topicId()).setErrorCode(KafkaError.UNKNOWN_TOPIC_ID)
+                    ? ResponseItems.metadata().setTopicId(wanted.topicId()).setErrorCode(KafkaError.UNKNOWN_TOPIC_ID)
                     : described(topic, seats);
         }
-        try {
-            topic = creates && core.topic(call, name) == null
-                    ? create(call, name)
-                    : core.core().partitions().topic(call.caller(), name);
-            return described(topic, seats);
-        } catch (FaultException e) {
-            return new MetadataResponseTopic()
-                    .setName(name)
-                    .setErrorCode(code(e.fault().code()));
-        }
+        Fault refused = notCreated.get(wanted.name());
+        ItemResult<Topic> found = refused == null
+                ? ItemResult.attempt(() -> core.liveTopic(call, wanted.name()))
+                : ItemResult.failed(refused);
+        Fault fault = found.fault();
+        return fault == null
+                ? described(found.get(), seats)
+                : ResponseItems.metadata().setName(wanted.name()).setErrorCode(code(fault.code()));
     }
 
     private static short code(ErrorCode error) {
-        return error == ErrorCode.TOPIC_NOT_READY || error == ErrorCode.SHARD_UNAVAILABLE
-                ? KafkaError.LEADER_NOT_AVAILABLE
-                : ErrorTable.code(error, ErrorTable.Family.READ, false);
+        return switch (error) {
+            // Clients ask again after this error, also if the creation has timed out.
+            case TOPIC_NOT_READY, SHARD_UNAVAILABLE, DEADLINE_EXCEEDED, UNKNOWN_OUTCOME ->
+                KafkaError.LEADER_NOT_AVAILABLE;
+            default -> ErrorTable.code(error, ErrorTable.Family.READ, false);
+        };
     }
 
     /**
-     * Creates a topic with placement MODULO, so that Java's Kafka producers and Millrace's assign a key to the same
-     * partition.
+     * Creates topics with placement MODULO, so that Java's Kafka producers and Millrace's assign a key to the same
+     * partition. Returns the faults of those that do not exist afterwards, by name.
      */
-    private Topic create(Call call, String name) {
-        try {
-            return core.core()
-                    .topics()
-                    .create(
-                            call.caller(),
-                            new Topics.Request(name, 0, 0, Placement.MODULO, Map.of(), ""),
-                            false,
-                            core.deadline(0));
-        } catch (FaultException e) {
-            if (e.fault().code() == ErrorCode.TOPIC_ALREADY_EXISTS) {
-                return core.core().partitions().topic(call.caller(), name);
+    private Map<String, Fault> createMissing(Call call, List<MetadataRequestTopic> wanted) {
+        int partitions = core.config().defaults().kafkaPartitions();
+        List<Topics.Request> missing = wanted.stream()
+                .filter(topic -> isMissing(call, topic))
+                .map(topic -> new Topics.Request(topic.name(), partitions, 0, Placement.MODULO, Map.of(), ""))
+                .toList();
+        List<ItemResult<Topic>> results =
+                core.core().topics().createAll(call.caller(), missing, false, core.deadline(0));
+        Map<String, Fault> faults = new HashMap<>();
+        for (int i = 0; i < missing.size(); i++) {
+            Fault fault = results.get(i).fault();
+            if (fault != null && fault.code() != ErrorCode.TOPIC_ALREADY_EXISTS) {
+                faults.put(missing.get(i).name(), fault);
             }
-            throw e;
         }
+        return faults;
     }
 
     /** The replicas of a shard, which all its partitions have in common. */
@@ -194,7 +234,7 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
     /** @param seats of the shards that the response names already */
     private MetadataResponseTopic described(Topic topic, Map<Integer, Seats> seats) {
         MetadataResponseTopic described =
-                new MetadataResponseTopic().setName(topic.name()).setTopicId(KafkaCore.id(topic));
+                ResponseItems.metadata().setName(topic.name()).setTopicId(KafkaCore.id(topic));
         for (int number = 0; number < topic.partitions().size(); number++) {
             Topic.Partition partition = topic.partitions().get(number);
             Seats seat = seats.computeIfAbsent(partition.shard(), this::seats);

@@ -3,17 +3,19 @@ package io.millrace.kafka.api;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.replication.state.EpochStart;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
-import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 
 /** Returns the end offset of a leader epoch, so that a client detects truncated records. */
 record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLeaderEpochRequestData> {
@@ -22,13 +24,27 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
             OffsetForLeaderEpochRequestData request, Call call) {
         return KafkaCore.run(core.reads(), () -> {
             OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
-            for (OffsetForLeaderTopic topic : request.topics()) {
-                OffsetForLeaderTopicResult found = new OffsetForLeaderTopicResult().setTopic(topic.topic());
-                topic.partitions().forEach(partition -> found.partitions().add(find(call, topic.topic(), partition)));
-                response.topics().add(found);
-            }
+            partitions(request)
+                    .forEach((topic, partitions) -> response.topics()
+                            .add(ResponseItems.epochs()
+                                    .setTopic(topic)
+                                    .setPartitions(partitions.values().stream()
+                                            .map(partition -> find(call, topic, partition))
+                                            .toList())));
             return response;
         });
+    }
+
+    /** Returns the requested partitions by topic and number. Of a repeated one, the last counts. */
+    private static Map<String, Map<Integer, OffsetForLeaderPartition>> partitions(
+            OffsetForLeaderEpochRequestData request) {
+        Map<String, Map<Integer, OffsetForLeaderPartition>> all = new LinkedHashMap<>();
+        for (OffsetForLeaderTopic topic : request.topics()) {
+            Map<Integer, OffsetForLeaderPartition> partitions =
+                    all.computeIfAbsent(topic.topic(), name -> new LinkedHashMap<>());
+            topic.partitions().forEach(partition -> partitions.put(partition.partition(), partition));
+        }
+        return all;
     }
 
     private EpochEndOffset find(Call call, String topic, OffsetForLeaderPartition wanted) {

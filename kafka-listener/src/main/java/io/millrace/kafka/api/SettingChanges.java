@@ -2,57 +2,80 @@ package io.millrace.kafka.api;
 
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
-import io.millrace.error.FaultException;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.error.Fault;
 import io.millrace.kafka.api.call.Call;
-import io.millrace.kafka.fault.ErrorTable;
+import io.millrace.kafka.api.message.Distinct;
+import io.millrace.kafka.api.message.RefusalException;
+import io.millrace.kafka.api.message.TopicBatch;
 import io.millrace.kafka.fault.KafkaError;
-import io.millrace.kafka.settings.TopicSettings;
-import io.millrace.kafka.settings.TopicSettings.Shown;
+import io.millrace.kafka.settings.Shown;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Changes the settings of topics, for both APIs that do so. */
-record SettingChanges(KafkaCore core) {
-    /** @param message null: the change was made */
-    record Result(short error, @Nullable String message) {}
+record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
+        implements TopicBatch<SettingChanges.Wanted, Topics.Change, SettingChanges.Result> {
+    /** A resource of a request. */
+    record Wanted(byte type, String name, Edit edit) {}
 
-    /**
-     * Changes the settings of a resource, and blocks until it is done.
-     *
-     * @param change takes the current settings, and returns the new values by Kafka's names; null: the default
-     */
-    Result change(
-            Call call,
-            byte type,
-            String name,
-            Function<SortedMap<String, Shown>, Map<String, @Nullable String>> change,
-            boolean validateOnly) {
-        if (type != DescribeConfigs.TOPIC) {
-            return new Result(
+    interface Edit {
+        /** Returns the new values of a topic's settings by Kafka's names; null: the default. */
+        Map<String, @Nullable String> apply(SortedMap<String, Shown> current) throws RefusalException;
+    }
+
+    /** @param message null: the change was made */
+    record Result(
+            byte type, String name, short error, @Nullable String message) {}
+
+    /** Changes the settings of resources, and blocks until it is done. */
+    List<Result> change(List<Wanted> resources) {
+        return run(new Distinct<>(resources, wanted -> wanted.type() + " " + wanted.name()));
+    }
+
+    /** @param values by Kafka's names; null: the default */
+    static TopicChanges.Settings translate(KafkaCore core, Map<String, @Nullable String> values)
+            throws RefusalException {
+        try {
+            return core.settings().wanted(values);
+        } catch (IllegalArgumentException e) {
+            throw new RefusalException(KafkaError.INVALID_CONFIG, String.valueOf(e.getMessage()));
+        }
+    }
+
+    @Override
+    public Topics.Change check(Wanted wanted) throws RefusalException {
+        if (wanted.type() != DescribeConfigs.TOPIC) {
+            throw new RefusalException(
                     KafkaError.INVALID_REQUEST,
                     "Only settings of topics can be changed. Those of brokers are in their configuration files.");
         }
-        try {
-            Topic topic = core.core().partitions().topic(call.caller(), name);
-            TopicSettings.Wanted wanted = TopicSettings.wanted(
-                    change.apply(core.settings(topic)), core.image().replication() / 2 + 1);
-            core.core()
-                    .topics()
-                    .alter(
-                            call.caller(),
-                            name,
-                            new TopicChanges.Settings(
-                                    wanted.ours(), wanted.reset(), wanted.foreign(), wanted.foreignReset()),
-                            validateOnly);
-            return new Result(KafkaError.NONE, null);
-        } catch (IllegalArgumentException e) {
-            return new Result(KafkaError.INVALID_CONFIG, e.getMessage());
-        } catch (FaultException e) {
-            return new Result(
-                    ErrorTable.code(e.fault().code(), ErrorTable.Family.ADMIN, false),
-                    TopicFaults.message(name, e.fault()));
-        }
+        Topic topic = core.core().partitions().topic(call.caller(), wanted.name());
+        return new Topics.Change(
+                wanted.name(),
+                translate(core, wanted.edit().apply(core.settings().shown(topic))));
+    }
+
+    @Override
+    public List<ItemResult<Topic>> execute(List<Topics.Change> changes) {
+        return core.core().topics().alterAll(call.caller(), changes, validateOnly, core.deadline(0));
+    }
+
+    @Override
+    public RefusalException refusal(Wanted wanted, Fault fault) {
+        return RefusalException.of(wanted.name(), fault);
+    }
+
+    @Override
+    public Result succeeded(Wanted wanted, Topic topic) {
+        return new Result(wanted.type(), wanted.name(), KafkaError.NONE, null);
+    }
+
+    @Override
+    public Result failed(Wanted wanted, RefusalException refusal) {
+        return new Result(wanted.type(), wanted.name(), refusal.error(), refusal.getMessage());
     }
 }

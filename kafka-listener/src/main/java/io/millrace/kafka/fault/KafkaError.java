@@ -37,6 +37,7 @@ public final class KafkaError {
     public static final short NOT_CONTROLLER = 41;
     public static final short INVALID_REQUEST = 42;
     public static final short UNSUPPORTED_FOR_MESSAGE_FORMAT = 43;
+    public static final short POLICY_VIOLATION = 44;
     public static final short OUT_OF_ORDER_SEQUENCE = 45;
     public static final short INVALID_PRODUCER_EPOCH = 47;
     public static final short TRANSACTIONAL_ID_AUTHORIZATION_FAILED = 53;

@@ -1,4 +1,4 @@
-/** Topic settings under Kafka's names. */
+/** Settings of topics and brokers under Kafka's names. */
 @NullMarked
 package io.millrace.kafka.settings;
 

@@ -3,66 +3,150 @@ package io.millrace.kafka.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.topic.TopicConfigs;
+import io.millrace.broker.name.Namespace;
+import io.millrace.replication.state.Retention;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TopicSettingsTest {
-    @Test
-    void dividesWhatHasAnEffectFromWhatIsStoredOnly() {
-        TopicSettings.Wanted wanted = TopicSettings.wanted(
-                Map.of(
-                        "retention.ms",
-                        "-1",
-                        "max.compaction.lag.ms",
-                        Long.toString(Long.MAX_VALUE),
-                        "segment.bytes",
-                        "1048576",
-                        "flush.messages",
-                        Long.toString(Long.MAX_VALUE)),
-                1);
-        assertThat(wanted.ours())
-                .isEqualTo(Map.of("retention.millis", "-1", "max.compaction.lag.millis", "315360000000"));
-        assertThat(wanted.foreign()).isEqualTo(Map.of("segment.bytes", "1048576"));
+    private static final int MAX_BATCH_BYTES = 16 << 20;
+
+    private final TopicConfigs configs = new TopicConfigs(MAX_BATCH_BYTES, Retention.FOREVER);
+    private final TopicSettings settings = new TopicSettings(configs, 2);
+
+    private static Topic topic(Map<String, String> set, Map<String, String> foreign) {
+        return new Topic(
+                new UUID(1, 1),
+                Namespace.DEFAULT,
+                "t",
+                Topic.State.LIVE,
+                Placement.MODULO,
+                3,
+                List.of(),
+                set,
+                foreign,
+                List.of(),
+                Map.of());
+    }
+
+    private Topic topicWith(String name, String value) {
+        TopicChanges.Settings wanted = settings.wanted(Map.of(name, value));
+        assertThat(TopicConfig.fault("", wanted.set(), MAX_BATCH_BYTES)).isNull();
+        return topic(wanted.set(), wanted.foreign());
+    }
+
+    private Shown shown(Topic topic, String name) {
+        return Objects.requireNonNull(settings.shown(topic).get(name));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "retention.ms, 9223372036854775807, retention.millis, -1",
+        "retention.ms, 0, retention.millis, 1000",
+        "retention.ms, 5000, retention.millis, 5000",
+        "retention.ms, -1, retention.millis, -1",
+        "retention.bytes, 1, retention.bytes, 1024",
+        "retention.bytes, -7, retention.bytes, -1",
+        "retention.bytes, 9223372036854775807, retention.bytes, -1",
+        "max.message.bytes, 0, max.batch.bytes, 1024",
+        "max.message.bytes, 2147483647, max.batch.bytes, 16777216",
+        "delete.retention.ms, 9223372036854775807, delete.retention.millis, 315360000000",
+        "min.compaction.lag.ms, 9223372036854775807, min.compaction.lag.millis, 315360000000",
+        "max.compaction.lag.ms, 9223372036854775807, max.compaction.lag.millis, 315360000000",
+        "max.compaction.lag.ms, 315360000000, max.compaction.lag.millis, 315360000000",
+        "cleanup.policy, '', cleanup.policy, none",
+        "cleanup.policy, 'delete,compact', cleanup.policy, 'compact,delete'",
+        "message.id.window.millis, 60000, message.id.window.millis, 60000"
+    })
+    void aValueReadsBackAsItWasSetAndTheNearestOneIsInForce(String name, String value, String ours, String inForce) {
+        Topic topic = topicWith(name, value);
+        assertThat(configs.of(topic).asMap()).containsEntry(ours, inForce);
+        assertThat(shown(topic, name).value()).isEqualTo(value);
+        assertThat(shown(topic, name).isSet()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "segment.bytes, 1073741824, 1073741824",
+        "min.insync.replicas, 1, 1",
+        "min.insync.replicas, 5, 5",
+        "compression.type, lz4, lz4",
+        "preallocate, True, true",
+        "min.cleanable.dirty.ratio, 1, 1.0",
+        "leader.replication.throttled.replicas, '0:1, 1:2', '0:1,1:2'",
+        "leader.replication.throttled.replicas, *, *"
+    })
+    void aSettingWithoutAnEquivalentIsStored(String name, String value, String shown) {
+        Topic topic = topicWith(name, value);
+        assertThat(topic.config()).isEmpty();
+        assertThat(shown(topic, name).value()).isEqualTo(shown);
+        assertThat(shown(topic, name).isSet()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "retention.seconds, 1",
+        "retention.ms, a day",
+        "retention.ms, -2",
+        "cleanup.policy, forget",
+        "cleanup.policy, none",
+        "remote.storage.enable, TRUE",
+        "compression.type, rar",
+        "compression.gzip.level, 0",
+        "segment.bytes, -5",
+        "max.message.bytes, 2147483648",
+        "min.insync.replicas, 0",
+        "min.cleanable.dirty.ratio, 7",
+        "min.cleanable.dirty.ratio, NaN",
+        "message.timestamp.type, 'CreateTime,LogAppendTime'",
+        "leader.replication.throttled.replicas, all"
+    })
+    void refusesAnInvalidValue(String name, String value) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> settings.wanted(Map.of(name, value)))
+                .withMessageContaining(name);
     }
 
     @Test
-    void aValueThatIsTheDefaultIsNotStoredAndNoneIsTheDefault() {
+    void noValueRestoresTheDefaultAndIgnoresAnUnknownName() {
         Map<String, @Nullable String> values = new HashMap<>();
-        values.put("segment.bytes", "1073741824");
         values.put("flush.ms", null);
         values.put("retention.ms", null);
-        values.put("message.id.window.millis", "60000");
-        TopicSettings.Wanted wanted = TopicSettings.wanted(values, 1);
-        assertThat(wanted.foreign()).isEmpty();
-        assertThat(wanted.foreignReset()).containsExactlyInAnyOrder("segment.bytes", "flush.ms");
-        assertThat(wanted.ours()).isEqualTo(Map.of("message.id.window.millis", "60000"));
+        values.put("retention.seconds", null);
+        TopicChanges.Settings wanted = settings.wanted(values);
+        assertThat(wanted.foreignReset()).containsExactlyInAnyOrder("flush.ms", "retention.ms");
         assertThat(wanted.reset()).containsExactly("retention.millis");
     }
 
     @Test
-    void refusesWhatIsUnknownOrCannotBePromised() {
-        for (Map<String, String> wrong : List.of(
-                Map.of("retention.seconds", "1"),
-                Map.of("retention.ms", "a day"),
-                Map.of("cleanup.policy", "forget"),
-                Map.of("remote.storage.enable", "true"),
-                Map.of("compression.type", "zstd"),
-                Map.of("min.insync.replicas", "3"))) {
-            assertThatIllegalArgumentException().isThrownBy(() -> TopicSettings.wanted(Map.copyOf(wrong), 2));
-        }
+    void aChangeByMillracesNameReplacesTheValueThatKafkaShows() {
+        Topic small = topicWith("max.message.bytes", "100");
+        assertThat(TopicSettings.maxMessageBytes(small)).isEqualTo(100);
+        Topic changed = topic(Map.of("max.batch.bytes", "2048"), small.foreignConfig());
+        assertThat(shown(changed, "max.message.bytes").value()).isEqualTo("2048");
+        assertThat(TopicSettings.maxMessageBytes(changed)).isEqualTo(Integer.MAX_VALUE);
+        assertThat(shown(topic(Map.of(), small.foreignConfig()), "max.message.bytes")
+                        .isSet())
+                .isFalse();
     }
 
     @Test
     void showsEachSettingByKafkasName() {
-        var shown = TopicSettings.shown(
-                Map.of("max.compaction.lag.millis", "315360000000", "message.id.window.millis", "0"),
-                Map.of("max.compaction.lag.millis", "315360000000"),
-                Map.of("segment.bytes", "1048576"),
-                2);
+        var shown = settings.shown(
+                topic(Map.of("max.compaction.lag.millis", "315360000000"), Map.of("segment.bytes", "1048576")));
         assertThat(shown.values())
                 .extracting(one -> one.name() + "=" + one.value() + " " + text(one.synonyms()))
                 .contains(
@@ -76,7 +160,7 @@ class TopicSettingsTest {
                         "flush.ms=" + Long.MAX_VALUE + " ");
     }
 
-    private static String text(List<TopicSettings.Synonym> synonyms) {
+    private static String text(List<Shown.Synonym> synonyms) {
         return synonyms.stream()
                 .map(one -> one.source() + ":" + one.name() + "=" + one.value())
                 .collect(Collectors.joining(", "));

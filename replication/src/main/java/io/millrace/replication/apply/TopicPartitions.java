@@ -3,6 +3,7 @@ package io.millrace.replication.apply;
 import io.millrace.replication.TopicStatus;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand.NewPartition;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -26,6 +27,9 @@ final class TopicPartitions {
     /** States by partition number; null: the partition was never written. */
     private volatile AtomicReferenceArray<@Nullable Partition> written = new AtomicReferenceArray<>(0);
 
+    /** Of the partitions that were never written: that of the first one, since they are created together. */
+    private volatile int epochBase = -1;
+
     private volatile TopicStatus status;
 
     TopicPartitions(UUID topic) {
@@ -46,14 +50,19 @@ final class TopicPartitions {
         }
         AtomicReferenceArray<@Nullable Partition> states = written;
         Partition state = number < states.length() ? states.get(number) : null;
-        return state == null ? Partition.fresh(new PartitionId(topic, number), handle) : state;
+        return state == null
+                ? Partition.fresh(new NewPartition(new PartitionId(topic, number), epochBase, 0), handle)
+                : state;
     }
 
     /** Stores a partition. Returns whether it is new. */
     boolean put(Partition partition) {
         int number = partition.id().number();
         Partition before = get(number);
-        if (!partition.isFresh()) {
+        if (epochBase < 0) {
+            epochBase = partition.epochBase();
+        }
+        if (partition.logEnd() > 0 || partition.epochBase() != epochBase) {
             if (number >= written.length()) {
                 written = longer(written, number);
             }

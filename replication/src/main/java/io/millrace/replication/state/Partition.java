@@ -30,16 +30,7 @@ public record Partition(
         long checksum,
         long checksumFrom) {
 
-    /** Creates a partition that begins its chain, in its state before the first write. */
-    public static Partition fresh(PartitionId id, int handle) {
-        return fresh(new ShardCommand.NewPartition(id, 0, 0), handle);
-    }
-
-    /** Returns whether the partition is still as {@link #fresh} creates it. */
-    public boolean isFresh() {
-        return logEnd == 0 && epochBase == 0;
-    }
-
+    /** Creates a partition in its state before the first write. */
     public static Partition fresh(ShardCommand.NewPartition made, int handle) {
         long first = made.firstOffset();
         return new Partition(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
 import io.millrace.testing.Seeds;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +33,12 @@ class PartitionTableTest {
                                 .toList());
                 model.keySet().removeIf(each -> each.topic().equals(id.topic()));
             } else {
-                Partition next = known == null ? Partition.fresh(id, step + 1) : written(known, random.nextInt(100));
+                Partition next = known == null
+                        ? Partition.fresh(
+                                new ShardCommand.NewPartition(
+                                        id, (int) id.topic().getLeastSignificantBits(), 0),
+                                step + 1)
+                        : written(known, random.nextInt(100));
                 model.put(id, next);
                 table.put(next);
             }

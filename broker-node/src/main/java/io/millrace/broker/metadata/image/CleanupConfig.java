@@ -20,20 +20,25 @@ public record CleanupConfig(boolean deletes, boolean compacts, Compaction.Rules 
     public static final String MAX_LAG = "max.compaction.lag.millis";
     public static final String DELETE_RETENTION = "delete.retention.millis";
 
+    /** The policy that neither deletes nor compacts. Formats 3. */
+    public static final String NONE = "none";
+
     static final List<String> KEYS = List.of(POLICY, DELETE_RETENTION, MAX_LAG, MIN_LAG);
 
     private static final String DELETE = "delete";
     private static final String COMPACT = "compact";
     private static final String BOTH = "compact,delete";
     private static final long DAY_MILLIS = 24 * 3_600_000L;
-    private static final long MOST_MILLIS = 3650 * DAY_MILLIS;
+
+    /** The maximum of the durations. */
+    public static final long MOST_MILLIS = 3650 * DAY_MILLIS;
 
     /** Returns the effective values where {@code set} was set. The values must have been checked. */
     public static CleanupConfig effective(Map<String, String> set) {
         String policy = normal(set.getOrDefault(POLICY, DELETE));
         return new CleanupConfig(
-                !policy.equals(COMPACT),
-                !policy.equals(DELETE),
+                policy.equals(DELETE) || policy.equals(BOTH),
+                policy.equals(COMPACT) || policy.equals(BOTH),
                 new Compaction.Rules(
                         millis(set, MIN_LAG, 0),
                         millis(set, MAX_LAG, DAY_MILLIS),
@@ -54,7 +59,7 @@ public record CleanupConfig(boolean deletes, boolean compacts, Compaction.Rules 
 
     SortedMap<String, String> asMap() {
         SortedMap<String, String> all = new TreeMap<>();
-        all.put(POLICY, compacts ? deletes ? BOTH : COMPACT : DELETE);
+        all.put(POLICY, compacts ? (deletes ? BOTH : COMPACT) : (deletes ? DELETE : NONE));
         all.put(MIN_LAG, Long.toString(rules.minLagMillis()));
         all.put(MAX_LAG, Long.toString(rules.maxLagMillis()));
         all.put(DELETE_RETENTION, Long.toString(rules.deleteRetentionMillis()));
@@ -71,8 +76,10 @@ public record CleanupConfig(boolean deletes, boolean compacts, Compaction.Rules 
     /** Returns the first invalid setting; null: all are valid. */
     static @Nullable Wrong wrong(Map<String, String> set) {
         String policy = set.get(POLICY);
-        if (policy != null && !List.of(DELETE, COMPACT, BOTH).contains(normal(policy))) {
-            return new Wrong(POLICY, policy, DELETE + ", " + COMPACT + " or " + BOTH);
+        if (policy != null
+                && !policy.equals(NONE)
+                && !List.of(DELETE, COMPACT, BOTH).contains(normal(policy))) {
+            return new Wrong(POLICY, policy, DELETE + ", " + COMPACT + " or " + BOTH + ", or " + NONE);
         }
         for (String key : List.of(MIN_LAG, MAX_LAG, DELETE_RETENTION)) {
             String millis = set.get(key);

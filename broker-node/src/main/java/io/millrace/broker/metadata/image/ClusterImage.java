@@ -14,11 +14,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +76,7 @@ public record ClusterImage(
      *
      * @param beside the topic whose shards its partitions are assigned to, number by number, so that records of one key
      * are in one shard; null: the least loaded shards
+     * @param epochBases of its partitions, by shard; missing: 0
      */
     public record NewTopic(
             UUID id,
@@ -85,11 +88,53 @@ public record ClusterImage(
             Map<String, String> config,
             Map<String, String> foreignConfig,
             List<String> features,
-            @Nullable UUID beside) {
+            @Nullable UUID beside,
+            Map<Integer, Integer> epochBases) {
         public NewTopic {
             config = SharedSettings.of(config);
             foreignConfig = SharedSettings.of(foreignConfig);
             features = List.copyOf(features);
+            epochBases = Map.copyOf(epochBases);
+        }
+
+        public NewTopic(
+                UUID id,
+                Namespace namespace,
+                String name,
+                int partitions,
+                int replication,
+                Placement placement,
+                Map<String, String> config,
+                Map<String, String> foreignConfig,
+                List<String> features,
+                @Nullable UUID beside) {
+            this(
+                    id,
+                    namespace,
+                    name,
+                    partitions,
+                    replication,
+                    placement,
+                    config,
+                    foreignConfig,
+                    features,
+                    beside,
+                    Map.of());
+        }
+
+        public NewTopic withEpochBases(Map<Integer, Integer> bases) {
+            return new NewTopic(
+                    id,
+                    namespace,
+                    name,
+                    partitions,
+                    replication,
+                    placement,
+                    config,
+                    foreignConfig,
+                    features,
+                    beside,
+                    bases);
         }
 
         /** Returns the same topic, marked as created together with its queue. */
@@ -104,7 +149,8 @@ public record ClusterImage(
                     config,
                     foreignConfig,
                     List.of(Topic.DECLARED),
-                    beside);
+                    beside,
+                    epochBases);
         }
     }
 
@@ -327,6 +373,13 @@ public record ClusterImage(
         if (fault != null) {
             return new Outcome.Refused(fault);
         }
+        if (formats < Formats.THIRD && !TopicName.isOldTopicName(wanted.name())) {
+            return refused(
+                    ErrorCode.INVALID_TOPIC_NAME,
+                    Topic.resource(wanted.name()),
+                    "A name that begins with '__' needs formats 3. When all brokers run this release, run: millrace"
+                            + " cluster finalize");
+        }
         if (!namespaces.contains(wanted.namespace())) {
             return new Outcome.Refused(wanted.namespace().unknown());
         }
@@ -362,7 +415,7 @@ public record ClusterImage(
                 Topic.State.CREATING,
                 wanted.placement(),
                 wanted.replication(),
-                layOut(wanted.partitions(), beside),
+                layOut(wanted, beside),
                 wanted.config(),
                 wanted.foreignConfig(),
                 wanted.features(),
@@ -370,22 +423,54 @@ public record ClusterImage(
         return changed(withTopic(as.apply(topic)));
     }
 
-    List<Topic.Partition> layOut(int count, @Nullable Topic beside) {
-        Map<Integer, Integer> load = new HashMap<>(topics.partitionsOfShards());
-        List<Topic.Partition> partitions = new ArrayList<>(count);
-        for (int number = 0; number < count; number++) {
+    private List<Topic.Partition> layOut(NewTopic wanted, @Nullable Topic beside) {
+        int count = wanted.partitions();
+        if (beside == null) {
+            return partitions(KeyRange.divide(count), emptiest(count), wanted.epochBases());
+        }
+        List<Topic.Partition> others = beside.partitions();
+        if (others instanceof EvenPartitions || wanted.placement() != Placement.RANGES || count < others.size()) {
             // With twice as many partitions, the keys of partition n are in n and n + half: the modulo finds their
             // shard.
-            int shard = beside == null
-                    ? emptiest(load)
-                    : beside.partitions()
-                            .get(number % beside.partitions().size())
-                            .shard();
-            load.merge(shard, 1, Integer::sum);
-            partitions.add(new Topic.Partition(
-                    KeyRange.share(number, count), List.of(), List.of(new Topic.Link(shard, 0, 0))));
+            List<Integer> same = IntStream.range(0, count)
+                    .mapToObj(number -> others.get(number % others.size()).shard())
+                    .toList();
+            return partitions(KeyRange.divide(count), same, wanted.epochBases());
+        }
+        // The other topic has split ranges. Each key is in the same shard only if these are split from the same ones.
+        List<KeyRange> ranges =
+                KeyRange.split(others.stream().map(Topic.Partition::keys).toList(), count);
+        NavigableMap<Long, Integer> byLow = new TreeMap<>();
+        others.forEach(other -> byLow.put(other.keys().low(), other.shard()));
+        List<Integer> same = ranges.stream()
+                .map(range ->
+                        Objects.requireNonNull(byLow.floorEntry(range.low())).getValue())
+                .toList();
+        return partitions(ranges, same, wanted.epochBases());
+    }
+
+    /** Returns new partitions with these ranges, in these shards. */
+    static List<Topic.Partition> partitions(
+            List<KeyRange> ranges, List<Integer> shards, Map<Integer, Integer> epochBases) {
+        List<Topic.Partition> partitions = new ArrayList<>(ranges.size());
+        for (int i = 0; i < ranges.size(); i++) {
+            int shard = shards.get(i);
+            Topic.Link link = new Topic.Link(shard, 0, epochBases.getOrDefault(shard, 0));
+            partitions.add(new Topic.Partition(ranges.get(i), List.of(), List.of(link)));
         }
         return partitions;
+    }
+
+    /** Returns the shards for new partitions: for each one, the data shard that then has the fewest. */
+    List<Integer> emptiest(int count) {
+        Map<Integer, Integer> load = new HashMap<>(topics.partitionsOfShards());
+        List<Integer> chosen = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            int shard = emptiest(load);
+            load.merge(shard, 1, Integer::sum);
+            chosen.add(shard);
+        }
+        return chosen;
     }
 
     /** Returns the data shard with the fewest partitions; of several, the first. */

@@ -1,6 +1,10 @@
 package io.millrace.broker.metadata.image;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.stream.IntStream;
 
 /** A range {@code [low, high)} of the key coordinate, the bit-reversed positive murmur2 of a key: 0..2^31. Pure. */
@@ -25,6 +29,29 @@ public record KeyRange(long low, long high) {
         return IntStream.range(0, count)
                 .mapToObj(number -> share(number, count))
                 .toList();
+    }
+
+    /**
+     * Returns {@code count} ranges, by partition number. Each new partition takes the upper half of the largest range;
+     * of equal ones, that of the lowest partition. So keys move only to new partitions, and a topic that grows from one
+     * power of two to another has the ranges of {@link #divide}.
+     */
+    static List<KeyRange> split(List<KeyRange> before, int count) {
+        List<KeyRange> ranges = new ArrayList<>(before);
+        Queue<Integer> largest = new PriorityQueue<>(
+                Comparator.<Integer>comparingLong(number -> ranges.get(number).low - ranges.get(number).high)
+                        .thenComparingInt(number -> number));
+        IntStream.range(0, ranges.size()).forEach(largest::add);
+        while (ranges.size() < count) {
+            int number = largest.remove();
+            KeyRange whole = ranges.get(number);
+            long middle = (whole.low + whole.high) / 2;
+            ranges.set(number, new KeyRange(whole.low, middle));
+            ranges.add(new KeyRange(middle, whole.high));
+            largest.add(number);
+            largest.add(ranges.size() - 1);
+        }
+        return ranges;
     }
 
     /** Returns the range of one partition, as in {@link #divide}. */

@@ -57,8 +57,10 @@ public final class TopicChanges {
     /**
      * Adds partitions, so that the topic has {@code count}. They can be used once their shards have created them, which
      * {@link ClusterImage#ready} confirms.
+     *
+     * @param epochBases of the new partitions, by shard; missing: 0
      */
-    public static Outcome addPartitions(ClusterImage image, UUID id, int count) {
+    public static Outcome addPartitions(ClusterImage image, UUID id, int count, Map<Integer, Integer> epochBases) {
         Topic topic = image.topic(id);
         if (topic == null || topic.state() == Topic.State.DELETING) {
             return unknown(id);
@@ -67,20 +69,23 @@ public final class TopicChanges {
         if (count == before && topic.isGrowing()) {
             return new Outcome.Unchanged(); // a retry
         }
-        String reason = refusal(topic, count);
+        String reason = refusal(topic, count, image.formats());
         if (reason != null) {
             return new Outcome.Refused(Fault.of(ErrorCode.INVALID_REQUEST, topic.resource(), reason));
         }
-        List<Topic.Partition> all = new ArrayList<>(topic.partitions());
-        all.addAll(image.layOut(count - before, null));
-        for (int number = 0; number < count; number++) {
-            Topic.Partition partition = all.get(number);
-            all.set(number, new Topic.Partition(KeyRange.share(number, count), partition.parents(), partition.chain()));
+        List<KeyRange> ranges = topic.placement() == Placement.RANGES
+                ? KeyRange.split(
+                        topic.partitions().stream().map(Topic.Partition::keys).toList(), count)
+                : KeyRange.divide(count);
+        List<Topic.Partition> all = new ArrayList<>(count);
+        for (Topic.Partition partition : topic.partitions()) {
+            all.add(new Topic.Partition(ranges.get(all.size()), partition.parents(), partition.chain()));
         }
+        all.addAll(ClusterImage.partitions(ranges.subList(before, count), image.emptiest(count - before), epochBases));
         return new Outcome.Changed(image.withTopic(topic.growing(all)), -1);
     }
 
-    private static @Nullable String refusal(Topic topic, int count) {
+    private static @Nullable String refusal(Topic topic, int count, int formats) {
         int before = topic.partitions().size();
         if (topic.state() == Topic.State.CREATING) {
             return "The topic is being created. Try again in a moment.";
@@ -89,9 +94,9 @@ public final class TopicChanges {
             return "The topic has " + before + " partitions, and partitions can only be added: " + count
                     + " is not more.";
         }
-        if (topic.placement() == Placement.RANGES) {
-            return "The topic has placement RANGES: with more partitions, records of a key would be in another"
-                    + " partition than earlier ones. Create a topic with more partitions, and copy the records.";
+        if (topic.placement() == Placement.RANGES && formats < Formats.THIRD) {
+            return "Adding partitions to a topic with placement RANGES needs formats 3. When all brokers run this"
+                    + " release, run: millrace cluster finalize";
         }
         for (QueueEntry queue : topic.queues().values()) {
             if (queue.state() != QueueEntry.State.LIVE) {

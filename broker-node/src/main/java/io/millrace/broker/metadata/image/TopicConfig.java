@@ -1,10 +1,10 @@
 package io.millrace.broker.metadata.image;
 
+import com.google.common.base.Ascii;
 import io.millrace.broker.config.Spelling;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.Retention;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -28,8 +28,12 @@ public record TopicConfig(
     public static final String TIMESTAMP_TYPE = "timestamp.type";
     public static final String ID_WINDOW = "message.id.window.millis";
 
-    private static final int LEAST_BATCH_BYTES = 1024;
+    public static final int LEAST_BATCH_BYTES = 1024;
     private static final int DEFAULT_BATCH_BYTES = 4 << 20;
+
+    /** Longer than every key. */
+    private static final int MAX_SHOWN_KEY = 100;
+
     private static final long LEAST_ID_WINDOW = 1_000;
     private static final long MOST_ID_WINDOW = 7 * 24 * 3_600_000L;
     private static final List<String> KEYS = Stream.concat(
@@ -137,9 +141,14 @@ public record TopicConfig(
         return null;
     }
 
+    public static boolean isKey(String name) {
+        return KEYS.contains(name);
+    }
+
     public static @Nullable Fault unknownKey(String resource, Collection<String> keys) {
-        for (String key : new ArrayList<>(keys)) {
-            if (!KEYS.contains(key)) {
+        for (String name : keys) {
+            if (!isKey(name)) {
+                String key = Ascii.truncate(name, MAX_SHOWN_KEY, "…");
                 String suggestion = Spelling.closest(key, KEYS)
                         .map(known -> " Did you mean '" + known + "'?")
                         .orElse("");

@@ -21,10 +21,10 @@ public final class TopicRetention {
 
     private static final String UNLIMITED = "-1";
     private static final String OFF = "0";
-    private static final long LEAST_MILLIS = 1_000;
-    private static final long MOST_MILLIS = Duration.ofDays(36_500).toMillis();
-    private static final long LEAST_BYTES = 1_024;
-    private static final long MOST_BYTES = 1L << 50;
+    public static final long LEAST_MILLIS = 1_000;
+    public static final long MOST_MILLIS = Duration.ofDays(36_500).toMillis();
+    public static final long LEAST_BYTES = 1_024;
+    public static final long MOST_BYTES = 1L << 50;
 
     private TopicRetention() {}
 
@@ -39,7 +39,7 @@ public final class TopicRetention {
                 time.isZero() ? Retention.UNLIMITED : time.toMillis(), bytes == 0 ? Retention.UNLIMITED : bytes, 0, 0);
     }
 
-    /** Returns the effective retention. A topic that only compacts keeps its latest records for ever. */
+    /** Returns the effective retention. It has no limit unless the cleanup policy deletes. */
     static Retention effective(Map<String, String> set, Retention defaults) {
         if (!CleanupConfig.effective(set).deletes()) {
             return Retention.FOREVER;

@@ -223,7 +223,8 @@ final class EntryDecision {
                 TopicChanges.addPartitions(
                         image,
                         IdBytes.id(entry.getAddPartitions().getTopicId()),
-                        entry.getAddPartitions().getCount());
+                        entry.getAddPartitions().getCount(),
+                        entry.getAddPartitions().getEpochBasesMap());
             case DECLARE_QUEUE ->
                 QueueChanges.declare(
                         image,

@@ -250,6 +250,7 @@ public final class MetadataCodec {
                 .setReplication(topic.replication())
                 .setPlacement(placement(topic.placement()))
                 .addAllFeatures(topic.features())
+                .putAllEpochBases(topic.epochBases())
                 .setBeside(topic.beside() == null ? ByteString.EMPTY : IdBytes.of(topic.beside()));
     }
 
@@ -274,7 +275,8 @@ public final class MetadataCodec {
                 settings.config(),
                 settings.foreignConfig(),
                 intent.getFeaturesList(),
-                intent.getBeside().isEmpty() ? null : IdBytes.id(intent.getBeside()));
+                intent.getBeside().isEmpty() ? null : IdBytes.id(intent.getBeside()),
+                intent.getEpochBasesMap());
     }
 
     private static TopicState state(Topic.State state) {

@@ -9,7 +9,6 @@ import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -21,10 +20,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.internal.v1.AddPartitions;
-import io.millrace.internal.v1.AlterTopic;
 import io.millrace.internal.v1.Bind;
-import io.millrace.internal.v1.DeleteTopicIntent;
 import io.millrace.internal.v1.FormCluster;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.PlaceShard;
@@ -45,8 +41,6 @@ import io.millrace.internal.v1.RemoveUser;
 import io.millrace.internal.v1.RevokeCertificates;
 import io.millrace.internal.v1.SetBrokerState;
 import io.millrace.internal.v1.TakeProducerIds;
-import io.millrace.internal.v1.TopicGone;
-import io.millrace.internal.v1.TopicReady;
 import io.millrace.internal.v1.Unbind;
 import java.time.Duration;
 import java.util.Collection;
@@ -170,40 +164,9 @@ public final class MetadataShard {
                 .setRegisterBroker(RegisterBroker.newBuilder().setBroker(MetadataCodec.brokerRow(broker))));
     }
 
-    public ClusterImage create(NewTopic topic) {
-        return changed(MetadataEntry.newBuilder().setCreateTopic(MetadataCodec.intent(topic)));
-    }
-
-    public ClusterImage ready(UUID topic) {
-        return changed(
-                MetadataEntry.newBuilder().setTopicReady(TopicReady.newBuilder().setTopicId(IdBytes.of(topic))));
-    }
-
-    public ClusterImage delete(UUID topic) {
-        return changed(MetadataEntry.newBuilder()
-                .setDeleteTopic(DeleteTopicIntent.newBuilder().setTopicId(IdBytes.of(topic))));
-    }
-
-    public ClusterImage gone(UUID topic) {
-        return changed(
-                MetadataEntry.newBuilder().setTopicGone(TopicGone.newBuilder().setTopicId(IdBytes.of(topic))));
-    }
-
+    /** Changes the settings of a topic. {@link TopicEntries} has the other changes of topics. */
     public ClusterImage alter(UUID topic, TopicChanges.Settings change) {
-        return changed(MetadataEntry.newBuilder()
-                .setAlterTopic(AlterTopic.newBuilder()
-                        .setTopicId(IdBytes.of(topic))
-                        .putAllSet(change.set())
-                        .addAllReset(change.reset())
-                        .putAllSetForeign(change.foreign())
-                        .addAllResetForeign(change.foreignReset())));
-    }
-
-    /** Adds partitions to a topic, so that it has {@code count}. */
-    public ClusterImage addPartitions(UUID topic, int count) {
-        return changed(MetadataEntry.newBuilder()
-                .setAddPartitions(
-                        AddPartitions.newBuilder().setTopicId(IdBytes.of(topic)).setCount(count)));
+        return changed(TopicEntries.alterCommand(topic, change));
     }
 
     /** Assigns a block of {@code count} producer ids; returns the first. */

@@ -7,8 +7,6 @@ import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.internal.v1.CommandList;
 import io.millrace.internal.v1.DropQueue;
 import io.millrace.internal.v1.MetadataEntry;
-import io.millrace.internal.v1.TopicGone;
-import io.millrace.internal.v1.TopicReady;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -65,15 +63,11 @@ public final class SharedChanges {
 
     /** Confirms that the shards have created the partitions of a topic. */
     public CompletableFuture<MetadataChange> ready(UUID topic) {
-        return commands.add(MetadataEntry.newBuilder()
-                .setTopicReady(TopicReady.newBuilder().setTopicId(IdBytes.of(topic)))
-                .build());
+        return commands.add(TopicEntries.readyCommand(topic).build());
     }
 
     /** Confirms that the shards have deleted the partitions of a topic. */
     public CompletableFuture<MetadataChange> gone(UUID topic) {
-        return commands.add(MetadataEntry.newBuilder()
-                .setTopicGone(TopicGone.newBuilder().setTopicId(IdBytes.of(topic)))
-                .build());
+        return commands.add(TopicEntries.goneCommand(topic).build());
     }
 }

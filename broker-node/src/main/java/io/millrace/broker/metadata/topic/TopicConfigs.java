@@ -42,6 +42,16 @@ public final class TopicConfigs {
         return effective;
     }
 
+    /** Returns the upper limit of a batch for all topics. */
+    public int maxBatchBytes() {
+        return maxBatchBytes;
+    }
+
+    /** Returns the settings of a topic for which nothing is set. */
+    public TopicConfig defaults() {
+        return TopicConfig.effective(Map.of(), maxBatchBytes, retention);
+    }
+
     /** @param topic null: the metadata does not contain it, and its records are kept */
     public Retention retention(@Nullable Topic topic) {
         return topic == null ? Retention.FOREVER : of(topic).retention();

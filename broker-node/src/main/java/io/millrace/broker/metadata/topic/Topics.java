@@ -1,37 +1,46 @@
 package io.millrace.broker.metadata.topic;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Streams;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Placement;
-import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.image.TopicQuantities;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.replica.TopicEntries;
+import io.millrace.broker.metadata.replica.TopicEntries.Alteration;
+import io.millrace.broker.metadata.replica.TopicEntries.Growth;
 import io.millrace.broker.metadata.routing.Bounds;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Numbers;
+import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.state.ShardCommand.OnQueue;
-import io.millrace.replication.state.queue.QueueChange;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +52,8 @@ import org.slf4j.LoggerFactory;
  * the metadata (CREATING, DELETING). Then idempotent commands are sent to the data shards. Then the end is committed in
  * the metadata (LIVE, gone). {@link #reconcile} resumes sagas that a crash or a fault interrupted.
  *
- * <p>Thread safe; calls block until their deadline at most.
+ * <p>The methods for many topics return one result for each item, in the order of the items. The items share log
+ * entries. Thread safe; calls block until their deadline at most.
  */
 public record Topics(
         MetadataShard metadata,
@@ -55,29 +65,32 @@ public record Topics(
         LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(Topics.class);
 
-    /** Maximum number of partitions that one command creates, so that the entry's header stays small. */
-    private static final int PARTITIONS_PER_COMMAND = 500;
-
     /**
-     * The limits for topics.
+     * The defaults and limits of topics.
      *
      * @param maxPartitions of one topic
      * @param allPartitions of all topics together
      */
-    public record Limits(int defaultPartitions, int maxPartitions, int allPartitions, int maxBatchBytes) {}
+    public record Limits(
+            int defaultPartitions,
+            Placement defaultPlacement,
+            int maxPartitions,
+            int allPartitions,
+            int maxBatchBytes) {}
 
     /**
      * A client's request for a topic; 0 partitions or replication: the default.
      *
-     * @param beside the topic whose shards are to store its partitions; empty: any. Its number of partitions is then
-     * the default
+     * @param placement null: the default
+     * @param beside the topic whose shards are to store its partitions; empty: any. Its number of partitions and its
+     * placement are then the defaults
      * @param foreignConfig settings of another protocol, which are stored and have no effect
      */
     public record Request(
             String name,
             int partitions,
             int replication,
-            Placement placement,
+            @Nullable Placement placement,
             Map<String, String> config,
             String beside,
             Map<String, String> foreignConfig) {
@@ -90,11 +103,26 @@ public record Topics(
                 String name,
                 int partitions,
                 int replication,
-                Placement placement,
+                @Nullable Placement placement,
                 Map<String, String> config,
                 String beside) {
             this(name, partitions, replication, placement, config, beside, Map.of());
         }
+    }
+
+    /** A client's request to delete a topic; {@code id}: not null if only the topic with this id may be deleted. */
+    public record Deletion(String name, @Nullable UUID id) {}
+
+    /** A client's request to change the settings of a topic. */
+    public record Change(String name, TopicChanges.Settings settings) {}
+
+    /** A client's request for more partitions; {@code count}: of the topic afterwards. */
+    public record Increase(String name, int count) {}
+
+    /** A client's request to delete the records of partitions; {@code starts}: the new log starts, by partition. */
+    public record Trim(Topic topic, Map<Integer, Long> starts) {
+        /** As a log start: the log end. */
+        public static final long END = -1;
     }
 
     public TopicConfig effectiveConfig(Topic topic) {
@@ -106,18 +134,50 @@ public record Topics(
      * created.
      */
     public Topic create(Caller caller, Request request, boolean validateOnly, long deadlineNanos) {
-        caller.requireTopic(Operation.CREATE, request.name());
-        NewTopic wanted = checked(caller, request);
+        return createAll(caller, List.of(request), validateOnly, deadlineNanos)
+                .get(0)
+                .get();
+    }
+
+    /** As {@link #create}, for many topics with different names. */
+    public List<ItemResult<Topic>> createAll(
+            Caller caller, List<Request> requests, boolean validateOnly, long deadlineNanos) {
+        AtomicLong planned = new AtomicLong(metadata.image().topics().partitions());
+        Map<Integer, Integer> epochBases = epochBases();
+        List<ItemResult<NewTopic>> checked = ItemResult.each(requests, request -> {
+            caller.requireTopic(Operation.CREATE, request.name());
+            NewTopic wanted = checked(caller, request, planned.get()).withEpochBases(epochBases);
+            // A topic that exists does not count against the limit of the later ones.
+            if (metadata.image().topic(caller.qualify(request.name())) == null) {
+                planned.addAndGet(wanted.partitions());
+            }
+            return wanted;
+        });
         if (validateOnly) {
-            return created(metadata.image().create(wanted), wanted);
+            return then(checked, wanted -> outcome(metadata.image().create(wanted), wanted.id(), wanted.name()));
         }
-        Topic topic = require(metadata.create(wanted).topic(wanted.id()), wanted.name());
-        finishCreation(topic, deadlineNanos);
-        return require(metadata.image().topic(wanted.id()), wanted.name());
+        return inBatches(
+                checked,
+                deadlineNanos,
+                some -> finishCreation(
+                        then(entries().create(some), wanted -> current(wanted.id(), wanted.name())), deadlineNanos));
+    }
+
+    private List<ItemResult<Topic>> finishCreation(List<ItemResult<Topic>> begun, long deadlineNanos) {
+        return then(ItemResult.together(begun, sagas(deadlineNanos)::finishCreation), this::current);
+    }
+
+    private Map<Integer, Integer> epochBases() {
+        return EpochBases.of(metadata.image(), shard -> partitions.leader(shard).term());
     }
 
     /** Checks a request, and returns the topic to be created. */
     public NewTopic checked(Caller caller, Request request) {
+        return checked(caller, request, metadata.image().topics().partitions());
+    }
+
+    /** @param existing the number of partitions of the cluster */
+    private NewTopic checked(Caller caller, Request request, long existing) {
         String resource = Topic.resource(request.name());
         throwIf(TopicName.fault(request.name()));
         Topic beside = request.beside().isEmpty() ? null : partitions.topic(caller, request.beside());
@@ -125,26 +185,45 @@ public record Topics(
                 ? limits.defaultPartitions()
                 : beside.partitions().size();
         int count = request.partitions() == 0 ? usual : request.partitions();
-        throwIf(tooMany(resource, count, count));
-        Map<String, String> config = TopicQuantities.plain(request.config());
-        throwIf(TopicConfig.fault(resource, config, limits.maxBatchBytes()));
+        throwIf(tooMany(resource, count, count, existing));
         return new NewTopic(
                 newId(),
                 caller.namespace(),
                 request.name(),
                 count,
                 request.replication() == 0 ? metadata.image().replication() : request.replication(),
-                request.placement(),
-                config,
+                placement(request, beside),
+                checkedConfig(resource, request.config()),
                 request.foreignConfig(),
                 List.of(),
                 beside == null ? null : beside.id());
     }
 
+    private Placement placement(Request request, @Nullable Topic beside) {
+        Placement wanted = request.placement();
+        if (wanted != null) {
+            return wanted;
+        }
+        return beside == null || beside.placement() == Placement.CLIENT
+                ? limits.defaultPlacement()
+                : beside.placement();
+    }
+
+    /** Checks settings, and returns them as they are stored. */
+    private Map<String, String> checkedConfig(String resource, Map<String, String> wanted) {
+        Map<String, String> config = TopicQuantities.plain(wanted);
+        throwIf(TopicConfig.fault(resource, config, limits.maxBatchBytes()));
+        if (CleanupConfig.NONE.equals(config.get(CleanupConfig.POLICY))) {
+            Formats.require(Formats.THIRD, metadata.image(), "A topic without a cleanup policy");
+        }
+        return config;
+    }
+
     /**
-     * Returns a fault if a topic may not have {@code count} partitions, or the cluster not {@code more} than today.
+     * Returns a fault if a topic may not have {@code count} partitions, or the cluster not {@code more} than the
+     * {@code existing} ones.
      */
-    private @Nullable Fault tooMany(String resource, int count, int more) {
+    private @Nullable Fault tooMany(String resource, int count, int more, long existing) {
         if (count < 1 || count > limits.maxPartitions()) {
             return Fault.of(
                     ErrorCode.INVALID_REQUEST,
@@ -153,7 +232,7 @@ public record Topics(
                             + " (limits.max-partitions-per-topic).",
                     new Fault.LimitHit("limits.max-partitions-per-topic", limits.maxPartitions(), count));
         }
-        long all = metadata.image().topics().partitions() + more;
+        long all = existing + more;
         return all <= limits.allPartitions()
                 ? null
                 : Fault.of(
@@ -182,81 +261,24 @@ public record Topics(
         return !isReserved && id.getMostSignificantBits() >>> 58 != 62;
     }
 
-    private static Topic created(ClusterImage.Outcome outcome, NewTopic wanted) {
-        if (outcome instanceof ClusterImage.Outcome.Refused refused) {
-            throw refused.fault().asException();
-        }
-        ClusterImage.Outcome.Changed changed = (ClusterImage.Outcome.Changed) outcome;
-        return require(changed.image().topic(wanted.id()), wanted.name());
-    }
-
-    private void finishCreation(Topic topic, long deadlineNanos) {
-        for (int shard : topic.shards()) {
-            List<ShardCommand.NewPartition> all = partitionsIn(topic, shard);
-            for (int from = 0; from < all.size(); from += PARTITIONS_PER_COMMAND) {
-                int to = Math.min(all.size(), from + PARTITIONS_PER_COMMAND);
-                execute(shard, new ShardCommand.CreatePartitions(all.subList(from, to)), topic, deadlineNanos);
-            }
-            for (QueueEntry queue : topic.queues().values()) {
-                // Partitions that have the queue already are not changed. New ones may have records already.
-                QueueChange attach = new QueueChange.Attach(true);
-                execute(shard, new OnQueue(topic.id(), OnQueue.ALL, queue.id(), attach), topic, deadlineNanos);
-            }
-        }
-        try {
-            metadata.ready(topic.id());
-        } catch (FaultException e) {
-            if (e.fault().code() == ErrorCode.UNKNOWN_TOPIC) {
-                // The topic was deleted meanwhile, possibly before the shards received that deletion: they must not
-                // keep it.
-                for (int shard : topic.shards()) {
-                    drop(shard, topic, deadlineNanos);
-                }
-            }
-            throw e;
-        }
-        LOG.info(
-                "Topic {} is there: {} partitions, id {}",
-                topic.qualifiedName(),
-                topic.partitions().size(),
-                topic.id());
-    }
-
-    private static List<ShardCommand.NewPartition> partitionsIn(Topic topic, int shard) {
-        List<ShardCommand.NewPartition> found = new ArrayList<>();
-        for (int number = 0; number < topic.partitions().size(); number++) {
-            for (Topic.Link link : topic.partitions().get(number).chain()) {
-                if (link.shard() == shard) {
-                    found.add(new ShardCommand.NewPartition(
-                            new PartitionId(topic.id(), number), link.epochBase(), link.firstOffset()));
-                }
-            }
-        }
-        return found;
-    }
-
     /** Deletes a topic. Returns once no shard has data of the topic any more. */
     public void delete(Caller caller, String name, long deadlineNanos) {
-        caller.requireTopic(Operation.DELETE, name);
-        Topic topic = partitions.anyTopic(caller, name);
-        metadata.delete(topic.id());
-        finishDeletion(topic, deadlineNanos);
+        var unused = deleteAll(caller, List.of(new Deletion(name, null)), deadlineNanos)
+                .get(0)
+                .get();
     }
 
-    private void finishDeletion(Topic topic, long deadlineNanos) {
-        for (int shard : topic.shards()) {
-            drop(shard, topic, deadlineNanos);
-        }
-        metadata.gone(topic.id());
-        LOG.info("Topic {} is gone, id {}", topic.qualifiedName(), topic.id());
-    }
-
-    /** Deletes the topic's partitions in several commands. After a timeout the next attempt continues from there. */
-    private void drop(int shard, Topic topic, long deadlineNanos) {
-        CommandResult result;
-        do {
-            result = execute(shard, new ShardCommand.DropPartitions(topic.id()), topic, deadlineNanos);
-        } while (result instanceof CommandResult.PartitionsDropped dropped && dropped.more());
+    /** As {@link #delete}, for many topics. Returns the topics as they were. */
+    public List<ItemResult<Topic>> deleteAll(Caller caller, List<Deletion> deletions, long deadlineNanos) {
+        List<ItemResult<Topic>> found = ItemResult.each(deletions, deletion -> {
+            caller.requireTopic(Operation.DELETE, deletion.name());
+            Topic topic = partitions.anyTopic(caller, deletion.name());
+            return require(deletion.id() == null || topic.id().equals(deletion.id()) ? topic : null, topic.name());
+        });
+        return inBatches(
+                found,
+                deadlineNanos,
+                some -> ItemResult.together(entries().delete(some), sagas(deadlineNanos)::finishDeletion));
     }
 
     /**
@@ -273,8 +295,53 @@ public record Topics(
         Map<Integer, Bounds> held = bounds(topic, Numbers.ALL, deadlineNanos);
         starts.forEach((number, start) -> throwIf(trimFault(topic, number, start, held.get(number))));
         SortedMap<Integer, Long> begun = new TreeMap<>();
-        starts.forEach((number, start) -> begun.put(number, trim(topic, number, start, deadlineNanos)));
+        Parallel.each(
+                        List.copyOf(starts.entrySet()),
+                        one -> Map.entry(one.getKey(), trim(topic, one.getKey(), one.getValue(), deadlineNanos)))
+                .forEach(result -> begun.put(result.get().getKey(), result.get().getValue()));
         return begun;
+    }
+
+    /**
+     * Deletes the records of partitions of many topics. Unlike {@link #trim}, the fault of one partition does not keep
+     * the others from being trimmed.
+     *
+     * @return for each topic the new log starts, by number of the partition
+     */
+    public List<Map<Integer, ItemResult<Long>>> trimAll(Caller caller, List<Trim> trims, long deadlineNanos) {
+        List<ItemResult<Map<Integer, ItemResult<Long>>>> results = Parallel.each(trims, trim -> {
+            caller.requireTopic(Operation.DELETE, trim.topic().name());
+            return trimEach(trim, deadlineNanos);
+        });
+        return Streams.zip(trims.stream(), results.stream(), (trim, result) -> {
+                    Fault fault = result.fault();
+                    return fault == null
+                            ? result.get()
+                            : Maps.asMap(trim.starts().keySet(), number -> ItemResult.<Long>failed(fault));
+                })
+                .toList();
+    }
+
+    private Map<Integer, ItemResult<Long>> trimEach(Trim trim, long deadlineNanos) {
+        Topic topic = trim.topic();
+        Map<Integer, Bounds> held = bounds(topic, Numbers.ALL, deadlineNanos);
+        List<Map.Entry<Integer, Long>> starts = List.copyOf(trim.starts().entrySet());
+        Iterator<ItemResult<Long>> results = Parallel.each(starts, one -> {
+                    int number = one.getKey();
+                    Bounds bounds = held.get(number);
+                    if (bounds == null) {
+                        var unused = Partitions.shardOf(topic, number); // throws if the topic has no such partition
+                        throw Fault.of(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The partition is being created.")
+                                .asException();
+                    }
+                    long start = one.getValue() == Trim.END ? bounds.logEnd() : one.getValue();
+                    throwIf(trimFault(topic, number, start, bounds));
+                    return trim(topic, number, start, deadlineNanos);
+                })
+                .iterator();
+        Map<Integer, ItemResult<Long>> byNumber = new TreeMap<>();
+        starts.forEach(one -> byNumber.put(one.getKey(), results.next()));
+        return byNumber;
     }
 
     private static @Nullable Fault trimFault(Topic topic, int number, long start, @Nullable Bounds held) {
@@ -295,7 +362,7 @@ public record Topics(
     private long trim(Topic topic, int number, long start, long deadlineNanos) {
         ShardCommand trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
         while (true) {
-            CommandResult result = execute(Partitions.shardOf(topic, number), trim, topic, deadlineNanos);
+            CommandResult result = sagas(deadlineNanos).execute(Partitions.shardOf(topic, number), trim, topic);
             if (!(result instanceof CommandResult.PartitionTrimmed trimmed)) {
                 throw new IllegalStateException("a trim is answered with " + result);
             }
@@ -310,14 +377,6 @@ public record Topics(
         }
     }
 
-    private CommandResult execute(int shard, ShardCommand command, Topic topic, long deadlineNanos) {
-        CommandResult result = commands.execute(shard, command, topic.resource(), deadlineNanos);
-        if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault(topic.resource()).asException();
-        }
-        return result;
-    }
-
     /** Returns the offsets and sizes of some of the partitions, by number, from their leaders. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
         return commands.bounds(topic, wanted, deadlineNanos);
@@ -326,35 +385,39 @@ public record Topics(
     /** Sets and removes settings. With {@code validateOnly}, returns the topic as it would be. */
     public Topic alter(
             Caller caller, String name, Map<String, String> wanted, List<String> reset, boolean validateOnly) {
-        return alter(
-                caller, name, new TopicChanges.Settings(wanted, Set.copyOf(reset), Map.of(), Set.of()), validateOnly);
+        Change change = new Change(name, new TopicChanges.Settings(wanted, Set.copyOf(reset), Map.of(), Set.of()));
+        return alterAll(caller, List.of(change), validateOnly, nanos.getAsLong())
+                .get(0)
+                .get();
     }
 
-    /** As {@link #alter(Caller, String, Map, List, boolean)}, also for settings of another protocol. */
-    public Topic alter(Caller caller, String name, TopicChanges.Settings wanted, boolean validateOnly) {
-        caller.requireTopic(Operation.ALTER_CONFIGS, name);
-        Topic topic = partitions.topic(Caller.BROKER.in(caller.namespace()), name);
-        Map<String, String> set = TopicQuantities.plain(wanted.set());
-        throwIf(TopicConfig.fault(topic.resource(), set, limits.maxBatchBytes()));
-        throwIf(TopicConfig.unknownKey(topic.resource(), List.copyOf(wanted.reset())));
+    /** As {@link #alter}, for many topics, and also for settings of another protocol. */
+    public List<ItemResult<Topic>> alterAll(
+            Caller caller, List<Change> changes, boolean validateOnly, long deadlineNanos) {
+        List<ItemResult<Alteration>> checked = ItemResult.each(changes, change -> checked(caller, change));
+        if (validateOnly) {
+            return then(checked, one -> {
+                UUID id = one.topic().id();
+                return outcome(
+                        TopicChanges.alter(metadata.image(), id, one.change()),
+                        id,
+                        one.topic().name());
+            });
+        }
+        return inBatches(checked, deadlineNanos, some -> then(entries().alter(some), one -> current(one.topic())));
+    }
+
+    private Alteration checked(Caller caller, Change change) {
+        caller.requireTopic(Operation.ALTER_CONFIGS, change.name());
+        Topic topic = partitions.topic(Caller.BROKER.in(caller.namespace()), change.name());
+        TopicChanges.Settings wanted = change.settings();
+        Map<String, String> set = checkedConfig(topic.resource(), wanted.set());
+        throwIf(TopicConfig.unknownKey(topic.resource(), wanted.reset()));
         if (wanted.hasForeign()) {
             Formats.require(Formats.SECOND, metadata.image(), "A change of Kafka's own settings");
         }
-        TopicChanges.Settings change =
-                new TopicChanges.Settings(set, wanted.reset(), wanted.foreign(), wanted.foreignReset());
-        if (validateOnly) {
-            return changed(TopicChanges.alter(metadata.image(), topic.id(), change), topic);
-        }
-        return require(metadata.alter(topic.id(), change).topic(topic.id()), name);
-    }
-
-    private static Topic changed(ClusterImage.Outcome outcome, Topic before) {
-        if (outcome instanceof ClusterImage.Outcome.Refused refused) {
-            throw refused.fault().asException();
-        }
-        return outcome instanceof ClusterImage.Outcome.Changed changed
-                ? require(changed.image().topic(before.id()), before.name())
-                : before;
+        return new Alteration(
+                topic, new TopicChanges.Settings(set, wanted.reset(), wanted.foreign(), wanted.foreignReset()));
     }
 
     /**
@@ -363,42 +426,121 @@ public record Topics(
      * would be.
      */
     public Topic addPartitions(Caller caller, String name, int count, boolean validateOnly, long deadlineNanos) {
-        caller.requireTopic(Operation.ALTER, name);
-        Topic topic = partitions.topic(caller, name);
-        Formats.require(Formats.SECOND, metadata.image(), "Adding partitions");
-        throwIf(tooMany(topic.resource(), count, count - topic.partitions().size()));
+        return addAllPartitions(caller, List.of(new Increase(name, count)), validateOnly, deadlineNanos)
+                .get(0)
+                .get();
+    }
+
+    /** As {@link #addPartitions}, for many different topics. */
+    public List<ItemResult<Topic>> addAllPartitions(
+            Caller caller, List<Increase> increases, boolean validateOnly, long deadlineNanos) {
+        AtomicLong planned = new AtomicLong(metadata.image().topics().partitions());
+        Map<Integer, Integer> epochBases = epochBases();
+        List<ItemResult<Growth>> checked = ItemResult.each(increases, increase -> {
+            caller.requireTopic(Operation.ALTER, increase.name());
+            Topic topic = partitions.topic(caller, increase.name());
+            Formats.require(Formats.SECOND, metadata.image(), "Adding partitions");
+            int more = increase.count() - topic.partitions().size();
+            throwIf(tooMany(topic.resource(), increase.count(), more, planned.get()));
+            planned.addAndGet(Math.max(0, more));
+            return new Growth(topic, increase.count(), epochBases);
+        });
         if (validateOnly) {
-            return changed(TopicChanges.addPartitions(metadata.image(), topic.id(), count), topic);
+            return then(checked, one -> {
+                UUID id = one.topic().id();
+                return outcome(
+                        TopicChanges.addPartitions(metadata.image(), id, one.count(), epochBases),
+                        id,
+                        one.topic().name());
+            });
         }
-        Topic growing = require(metadata.addPartitions(topic.id(), count).topic(topic.id()), name);
-        finishCreation(growing, deadlineNanos);
-        return require(metadata.image().topic(topic.id()), name);
+        return inBatches(
+                checked,
+                deadlineNanos,
+                some -> finishCreation(
+                        then(entries().addPartitions(some), one -> current(one.topic())), deadlineNanos));
     }
 
     /**
      * Completes creations and deletions that were interrupted. A fault of one topic is logged, and the next call
      * retries it. Returns how many are still incomplete.
+     *
+     * @param timeoutNanos of each command
      */
     public int reconcile(long timeoutNanos) {
-        int unfinished = 0;
+        TopicSagas sagas = new TopicSagas(entries(), commands, () -> nanos.getAsLong() + timeoutNanos);
         List<Topic> halfway = metadata.image().topics().all().stream()
                 .filter(topic -> topic.state() != Topic.State.LIVE || topic.isGrowing())
                 .filter(topic -> !topic.isLeftToLeader())
                 .toList();
-        for (Topic topic : halfway) {
-            try {
-                long deadline = nanos.getAsLong() + timeoutNanos;
-                if (topic.state() == Topic.State.DELETING) {
-                    finishDeletion(topic, deadline);
-                } else {
-                    finishCreation(topic, deadline);
+        List<Topic> deleting = halfway.stream()
+                .filter(topic -> topic.state() == Topic.State.DELETING)
+                .toList();
+        List<Topic> creating = halfway.stream()
+                .filter(topic -> topic.state() != Topic.State.DELETING)
+                .toList();
+        return resume(creating, sagas::finishCreation) + resume(deleting, sagas::finishDeletion);
+    }
+
+    private int resume(List<Topic> topics, Function<List<Topic>, List<ItemResult<Topic>>> saga) {
+        int unfinished = 0;
+        for (List<Topic> some : Lists.partition(topics, entries().maxItems())) {
+            List<ItemResult<Topic>> results = saga.apply(some);
+            for (int i = 0; i < some.size(); i++) {
+                Fault fault = results.get(i).fault();
+                if (fault != null) {
+                    unfinished++;
+                    Topic topic = some.get(i);
+                    LOG.warn("Topic {} stays {}: {}", topic.qualifiedName(), topic.state(), fault.message());
                 }
-            } catch (FaultException e) {
-                unfinished++;
-                LOG.warn("Topic {} stays {}: {}", topic.qualifiedName(), topic.state(), e.getMessage());
             }
         }
         return unfinished;
+    }
+
+    private TopicEntries entries() {
+        return new TopicEntries(metadata);
+    }
+
+    private TopicSagas sagas(long deadlineNanos) {
+        return new TopicSagas(entries(), commands, () -> deadlineNanos);
+    }
+
+    /** Runs a change for the items that have not failed, a batch at a time. Only the first may begin after the deadline. */
+    private <A> List<ItemResult<Topic>> inBatches(
+            List<ItemResult<A>> items, long deadlineNanos, Function<List<A>, List<ItemResult<Topic>>> change) {
+        Fault late = Fault.of(
+                ErrorCode.DEADLINE_EXCEEDED, "", "The request timed out before this topic was changed. Try again.");
+        return ItemResult.together(items, all -> {
+            List<ItemResult<Topic>> results = new ArrayList<>();
+            for (List<A> some : Lists.partition(all, entries().maxItems())) {
+                boolean isLate = !results.isEmpty() && nanos.getAsLong() - deadlineNanos >= 0;
+                results.addAll(isLate ? Collections.nCopies(some.size(), ItemResult.failed(late)) : change.apply(some));
+            }
+            return results;
+        });
+    }
+
+    private static <A> List<ItemResult<Topic>> then(List<ItemResult<A>> items, Function<A, Topic> step) {
+        return items.stream().map(item -> item.then(step)).toList();
+    }
+
+    /** Returns a topic as it would be after a change. */
+    private Topic outcome(ClusterImage.Outcome outcome, UUID id, String name) {
+        if (outcome instanceof ClusterImage.Outcome.Refused refused) {
+            throw refused.fault().asException();
+        }
+        return outcome instanceof ClusterImage.Outcome.Changed changed
+                ? require(changed.image().topic(id), name)
+                : current(id, name);
+    }
+
+    private Topic current(Topic topic) {
+        return current(topic.id(), topic.name());
+    }
+
+    private Topic current(UUID id, String name) {
+        return require(metadata.image().topic(id), name);
     }
 
     private static Topic require(@Nullable Topic topic, String name) {

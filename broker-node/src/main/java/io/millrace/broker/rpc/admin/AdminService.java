@@ -35,6 +35,8 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.replication.RetentionOutlook;
 import io.millrace.v1.AddPartitionsRequest;
 import io.millrace.v1.AddPartitionsResponse;
@@ -74,6 +76,7 @@ import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.VerifyReplicasResponse;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -87,6 +90,12 @@ import org.jspecify.annotations.Nullable;
 public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     /** Maximum wait for the bounds of partitions, so that callers are soon notified of a shard without a leader. */
     private static final Duration BOUNDS_PATIENCE = Duration.ofSeconds(2);
+
+    /** Maximum length of a list of settings or figures. Far fewer of them exist. */
+    private static final int MAX_KEYS = 1_000;
+
+    /** Maximum length of a list of partitions, topics, groups or queues. */
+    private static final int MAX_ITEMS = 100_000;
 
     private static final Numbers NONE = new Numbers(0, 0);
 
@@ -141,6 +150,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> responses) {
         Unary.answer(responses, errors, () -> {
+            requireAtMost(MAX_KEYS, request.getConfigCount(), "config", Topic.resource(request.getName()));
             Topics.Request wanted = new Topics.Request(
                     request.getName(),
                     request.getPartitions(),
@@ -153,7 +163,23 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         });
     }
 
-    private static Placement placement(CreateTopicRequest request) {
+    /** Checks the length of a list before any work is done for its elements. */
+    private static void requireAtMost(int max, int count, String field, String resource) {
+        if (count > max) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            resource,
+                            "The request has " + count + " elements in '" + field + "'. The maximum is " + max + ".",
+                            new Fault.LimitHit(field, max, count))
+                    .asException();
+        }
+    }
+
+    /** Returns null for the default. */
+    private static @Nullable Placement placement(CreateTopicRequest request) {
+        if (!request.hasPlacement()) {
+            return null;
+        }
         return switch (request.getPlacement()) {
             case RANGES -> Placement.RANGES;
             case MODULO -> Placement.MODULO;
@@ -233,6 +259,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void alterTopicConfig(AlterTopicConfigRequest request, StreamObserver<AlterTopicConfigResponse> responses) {
         Unary.answer(responses, errors, () -> {
+            requireAtMost(MAX_KEYS, request.getSetCount(), "set", Topic.resource(request.getName()));
+            requireAtMost(MAX_KEYS, request.getResetCount(), "reset", Topic.resource(request.getName()));
             Topic topic = topics.alter(
                     Callers.current(),
                     request.getName(),
@@ -263,6 +291,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void trimTopic(TrimTopicRequest request, StreamObserver<TrimTopicResponse> responses) {
         Unary.answer(responses, errors, () -> {
+            requireAtMost(MAX_ITEMS, request.getPartitionsCount(), "partitions", Topic.resource(request.getName()));
             Map<Integer, Long> starts = new TreeMap<>();
             request.getPartitionsList().forEach(one -> starts.merge(one.getPartition(), one.getLogStart(), Math::max));
             TrimTopicResponse.Builder response = TrimTopicResponse.newBuilder();
@@ -378,8 +407,11 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void readHistory(ReadHistoryRequest request, StreamObserver<ReadHistoryResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            Set<String> figures = Set.copyOf(request.getFiguresList());
-            Set<String> of = Set.copyOf(request.getOfList());
+            requireAtMost(MAX_KEYS, request.getFiguresCount(), "figures", "");
+            requireAtMost(MAX_ITEMS, request.getOfCount(), "of", "");
+            // Set.copyOf takes quadratic time for names with the same hash code.
+            Set<String> figures = new HashSet<>(request.getFiguresList());
+            Set<String> of = new HashSet<>(request.getOfList());
             Caller caller = Callers.current();
             boolean seesAll = caller.may(Operation.MONITOR, Resource.CLUSTER);
             History.Look look = history.look(

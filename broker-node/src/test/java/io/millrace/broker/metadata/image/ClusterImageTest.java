@@ -91,10 +91,11 @@ public final class ClusterImageTest {
         NewTopic wanted = new NewTopic(
                 new UUID(2, 1), Namespace.DEFAULT, "a", 2, 1, Placement.MODULO, Map.of(), Map.of(), List.of(), null);
         ClusterImage image = changed(formed(3).create(wanted));
-        assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), 5))).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), 5, Map.of())))
+                .isEqualTo(ErrorCode.INVALID_REQUEST);
         image = changed(image.ready(wanted.id()));
         ClusterImage before = image;
-        image = changed(TopicChanges.addPartitions(image, wanted.id(), 5));
+        image = changed(TopicChanges.addPartitions(image, wanted.id(), 5, Map.of()));
         Topic topic = Objects.requireNonNull(image.topic(Namespace.DEFAULT.qualify("a")));
         assertThat(topic.isGrowing()).isTrue();
         assertThat(topic.shards()).containsExactly(1, 2, 3);
@@ -104,13 +105,13 @@ public final class ClusterImageTest {
                 .isEqualTo(Objects.requireNonNull(before.topic(Namespace.DEFAULT.qualify("a"))).partitions().stream()
                         .map(Topic.Partition::chain)
                         .toList());
-        assertThat(TopicChanges.addPartitions(image, wanted.id(), 5)).isEqualTo(new Outcome.Unchanged());
+        assertThat(TopicChanges.addPartitions(image, wanted.id(), 5, Map.of())).isEqualTo(new Outcome.Unchanged());
         image = changed(image.ready(wanted.id()));
         assertThat(Objects.requireNonNull(image.topic(Namespace.DEFAULT.qualify("a")))
                         .isGrowing())
                 .isFalse();
         for (int notMore = 0; notMore <= 5; notMore++) {
-            assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), notMore)))
+            assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), notMore, Map.of())))
                     .isEqualTo(ErrorCode.INVALID_REQUEST);
         }
     }
@@ -124,14 +125,16 @@ public final class ClusterImageTest {
         QueueEntry queue = new QueueEntry(
                 new UUID(3, 1), "work", QueueEntry.State.CREATING, true, unordered(QueueEntry.Settings.DEFAULT));
         image = changed(QueueChanges.put(image, wanted.id(), queue));
-        assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), 3))).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), 3, Map.of())))
+                .isEqualTo(ErrorCode.INVALID_REQUEST);
         QueueEntry live = queue.withState(QueueEntry.State.LIVE);
         image = changed(QueueChanges.put(image, wanted.id(), live));
         ClusterImage keyed =
                 changed(QueueChanges.put(image, wanted.id(), live.withSettings(QueueEntry.Settings.DEFAULT)));
-        assertThat(refused(TopicChanges.addPartitions(keyed, wanted.id(), 3))).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(refused(TopicChanges.addPartitions(keyed, wanted.id(), 3, Map.of())))
+                .isEqualTo(ErrorCode.INVALID_REQUEST);
 
-        image = changed(TopicChanges.addPartitions(image, wanted.id(), 3));
+        image = changed(TopicChanges.addPartitions(image, wanted.id(), 3, Map.of()));
         assertThat(refused(QueueChanges.put(image, wanted.id(), live.withState(QueueEntry.State.DELETING))))
                 .as("while shards attach the queue to new partitions")
                 .isEqualTo(ErrorCode.QUEUE_NOT_READY);
@@ -154,10 +157,10 @@ public final class ClusterImageTest {
     }
 
     @Test
-    void aTopicOfKeyRangesKeepsItsPartitions() {
+    void aTopicOfKeyRangesKeepsItsPartitionsBeforeFormats3() {
         ClusterImage image = changed(formed(1).create(topic(1, "a", 1)));
         image = changed(image.ready(new UUID(2, 1)));
-        assertThat(refused(TopicChanges.addPartitions(image, new UUID(2, 1), 2)))
+        assertThat(refused(TopicChanges.addPartitions(image, new UUID(2, 1), 2, Map.of())))
                 .isEqualTo(ErrorCode.INVALID_REQUEST);
     }
 
@@ -262,7 +265,7 @@ public final class ClusterImageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", ".", "..", "a b", "a/b", "ä", "a\n", "__own"})
+    @ValueSource(strings = {"", ".", "..", "a b", "a/b", "ä", "a\n", "__consumer_offsets"})
     void refusesIllegalNames(String name) {
         assertThat(refused(formed(1).create(topic(1, name, 1)))).isEqualTo(ErrorCode.INVALID_TOPIC_NAME);
     }

@@ -1,0 +1,59 @@
+package io.millrace.broker.metadata.topic;
+
+import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
+import static io.millrace.broker.metadata.image.ClusterImageTest.formed;
+import static io.millrace.broker.metadata.image.ClusterImageTest.topic;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.testing.Seeds;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class EpochBasesTest {
+    private static final int SHARDS = 4;
+
+    @Seeds(5)
+    void theEpochOfAPartitionNeverFallsWhenItsTopicIsCreatedAgain(long seed) {
+        Random random = new Random(seed);
+        long[] terms = new long[SHARDS + 1];
+        Arrays.fill(terms, 1);
+        ClusterImage image = changed(formed(SHARDS).raiseFormats(Formats.THIRD));
+        long highest = 0;
+        for (int round = 0; round < 100; round++) {
+            Map<Integer, Integer> bases = EpochBases.of(image, shard -> terms[shard]);
+            NewTopic wanted = topic(2L * round, "t", 1).withEpochBases(bases);
+            image = changed(changed(image.create(wanted)).ready(wanted.id()));
+            image = changed(TopicChanges.addPartitions(image, wanted.id(), 2, bases));
+            Topic topic = Objects.requireNonNull(image.topic(wanted.id()));
+            for (Topic.Partition partition : topic.partitions()) {
+                assertThat(epoch(partition, terms)).isGreaterThanOrEqualTo(highest);
+            }
+            terms[1 + random.nextInt(SHARDS)] += random.nextInt(4);
+            for (Topic.Partition partition : topic.partitions()) {
+                highest = Math.max(highest, epoch(partition, terms));
+            }
+            image = changed(changed(image.delete(wanted.id())).gone(wanted.id()));
+            image = changed(image.create(topic(2L * round + 1, "other-" + round, 1))); // takes the place
+        }
+    }
+
+    private static long epoch(Topic.Partition partition, long[] terms) {
+        return partition.chain().get(0).epochBase() + terms[partition.shard()];
+    }
+
+    @Test
+    void olderFormatsAndNewClustersHaveNoBases() {
+        assertThat(EpochBases.of(changed(formed(SHARDS).raiseFormats(Formats.SECOND)), shard -> 9))
+                .isEmpty();
+        assertThat(EpochBases.of(changed(formed(SHARDS).raiseFormats(Formats.THIRD)), shard -> 1))
+                .isEmpty();
+    }
+}

@@ -1,0 +1,205 @@
+package io.millrace.kafka.settings;
+
+import static io.millrace.kafka.settings.SettingType.BOOLEAN;
+import static io.millrace.kafka.settings.SettingType.DOUBLE;
+import static io.millrace.kafka.settings.SettingType.INT;
+import static io.millrace.kafka.settings.SettingType.LIST;
+import static io.millrace.kafka.settings.SettingType.LONG;
+import static io.millrace.kafka.settings.SettingType.STRING;
+
+import com.google.common.base.Ascii;
+import io.millrace.broker.metadata.image.CleanupConfig;
+import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.image.TopicRetention;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A topic setting of Apache Kafka 4.3: its type, its permitted values, and its equivalent in Millrace. Pure.
+ *
+ * @param standard the default; null: that of the equivalent
+ * @param ours the name in Millrace; null: the setting is only stored
+ * @param brokers the name of Kafka's setting for brokers that has the default; null: none
+ */
+record KnownSetting(
+        String name,
+        SettingType type,
+        Check check,
+        @Nullable String standard,
+        @Nullable String ours,
+        @Nullable String brokers) {
+    static final String MIN_IN_SYNC = "min.insync.replicas";
+    static final String MAX_MESSAGE_BYTES = "max.message.bytes";
+
+    private static final String NO_LIMIT = Long.toString(Long.MAX_VALUE);
+    private static final String UNLIMITED = "-1";
+
+    /** Kafka 3 accepts segments of this size. Kafka 4 requires 1 MiB. */
+    private static final int MIN_SEGMENT_BYTES = 14;
+
+    /** The limit of Kafka's controller. */
+    private static final int MAX_VALUE_LENGTH = Short.MAX_VALUE;
+
+    private static final int MAX_SHOWN_LENGTH = 200;
+    private static final Pattern REPLICA = Pattern.compile("([0-9]+:[0-9]+)?");
+    private static final Check ANY = value -> null;
+    private static final SortedMap<String, KnownSetting> TABLE = new TreeMap<>();
+
+    /** By name. */
+    static final SortedMap<String, KnownSetting> ALL = Collections.unmodifiableSortedMap(TABLE);
+
+    static {
+        mapped("cleanup.policy", LIST, someOf("compact", "delete"), CleanupConfig.POLICY, "log.cleanup.policy");
+        mapped("delete.retention.ms", LONG, from(0), CleanupConfig.DELETE_RETENTION, "log.cleaner.delete.retention.ms");
+        mapped("max.compaction.lag.ms", LONG, from(0), CleanupConfig.MAX_LAG, "log.cleaner.max.compaction.lag.ms");
+        mapped(MAX_MESSAGE_BYTES, INT, from(0), TopicConfig.MAX_BATCH_BYTES, "message.max.bytes");
+        mapped(
+                "message.timestamp.type",
+                STRING,
+                oneOf("CreateTime", "LogAppendTime"),
+                TopicConfig.TIMESTAMP_TYPE,
+                "log.message.timestamp.type");
+        mapped("min.compaction.lag.ms", LONG, from(0), CleanupConfig.MIN_LAG, "log.cleaner.min.compaction.lag.ms");
+        mapped("retention.bytes", LONG, ANY, TopicRetention.BYTES, "log.retention.bytes");
+        mapped("retention.ms", LONG, from(-1), TopicRetention.MILLIS, null);
+
+        Check gzipLevel = value -> value.equals("-1") ? null : between(1, 9).problem(value);
+        Check codec = oneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer");
+        Check noTiers = value -> value.equals("true") ? "Millrace has no tiered storage" : null;
+        stored("compression.gzip.level", INT, gzipLevel, "-1", "compression.gzip.level");
+        stored("compression.lz4.level", INT, between(1, 17), "9", "compression.lz4.level");
+        stored("compression.type", STRING, codec, "producer", "compression.type");
+        stored("compression.zstd.level", INT, between(-131_072, 22), "3", "compression.zstd.level");
+        stored("file.delete.delay.ms", LONG, from(0), "60000", "log.segment.delete.delay.ms");
+        stored("flush.messages", LONG, from(1), NO_LIMIT, "log.flush.interval.messages");
+        stored("flush.ms", LONG, from(0), NO_LIMIT, null);
+        stored("follower.replication.throttled.replicas", LIST, KnownSetting::replicas, "", null);
+        stored("index.interval.bytes", INT, from(0), "4096", "log.index.interval.bytes");
+        stored("leader.replication.throttled.replicas", LIST, KnownSetting::replicas, "", null);
+        stored("local.retention.bytes", LONG, from(-2), "-2", "log.local.retention.bytes");
+        stored("local.retention.ms", LONG, from(-2), "-2", "log.local.retention.ms");
+        stored("message.timestamp.after.max.ms", LONG, from(0), NO_LIMIT, "log.message.timestamp.after.max.ms");
+        stored("message.timestamp.before.max.ms", LONG, from(0), NO_LIMIT, "log.message.timestamp.before.max.ms");
+        stored("min.cleanable.dirty.ratio", DOUBLE, between(0, 1), "0.5", "log.cleaner.min.cleanable.ratio");
+        stored(MIN_IN_SYNC, INT, from(1), "1", MIN_IN_SYNC);
+        stored("preallocate", BOOLEAN, ANY, "false", "log.preallocate");
+        stored("remote.log.copy.disable", BOOLEAN, ANY, "false", null);
+        stored("remote.log.delete.on.disable", BOOLEAN, ANY, "false", null);
+        stored("remote.storage.enable", BOOLEAN, noTiers, "false", null);
+        stored("segment.bytes", INT, from(MIN_SEGMENT_BYTES), "1073741824", "log.segment.bytes");
+        stored("segment.index.bytes", INT, from(4), "10485760", "log.index.size.max.bytes");
+        stored("segment.jitter.ms", LONG, from(0), "0", null);
+        stored("segment.ms", LONG, from(1), "604800000", null);
+        stored("unclean.leader.election.enable", BOOLEAN, ANY, "false", "unclean.leader.election.enable");
+    }
+
+    /** Checks a value of the right type. */
+    interface Check {
+        /** Returns why the value is refused, in Kafka's words; null: it is accepted. */
+        @Nullable
+        String problem(String value);
+    }
+
+    private static void mapped(String name, SettingType type, Check check, String ours, @Nullable String brokers) {
+        TABLE.put(name, new KnownSetting(name, type, check, null, ours, brokers));
+    }
+
+    private static void stored(String name, SettingType type, Check check, String standard, @Nullable String brokers) {
+        TABLE.put(name, new KnownSetting(name, type, check, standard, null, brokers));
+    }
+
+    private static Check from(long min) {
+        return between(min, Long.MAX_VALUE);
+    }
+
+    private static Check between(long min, long max) {
+        return value -> {
+            double number = Double.parseDouble(value);
+            if (number > (double) max) {
+                return "Value must be no more than " + max;
+            }
+            return number >= (double) min ? null : "Value must be at least " + min;
+        };
+    }
+
+    private static Check oneOf(String... words) {
+        return value -> List.of(words).contains(value) ? null : "String must be one of: " + String.join(", ", words);
+    }
+
+    private static Check someOf(String... words) {
+        return value -> List.of(words).containsAll(SettingType.elements(value))
+                ? null
+                : "String must be one of: " + String.join(", ", words);
+    }
+
+    private static @Nullable String replicas(String value) {
+        return value.equals("*") || SettingType.elements(value).stream().allMatch(REPLICA.asMatchPredicate())
+                ? null
+                : "Value must be '*' or a list of partition:broker";
+    }
+
+    /**
+     * Checks a value, and returns it as Kafka shows it.
+     *
+     * @throws IllegalArgumentException if Kafka refuses the value
+     */
+    String checked(String text) {
+        String problem;
+        try {
+            String value = type.normalize(text);
+            problem = value.length() > MAX_VALUE_LENGTH ? "The value is too long" : check.problem(value);
+            if (problem == null) {
+                return value;
+            }
+        } catch (IllegalArgumentException e) {
+            problem = e.getMessage();
+        }
+        throw new IllegalArgumentException(
+                "Invalid value " + shortened(text.strip()) + " for configuration " + name + ": " + problem);
+    }
+
+    static String shortened(String text) {
+        return Ascii.truncate(text, MAX_SHOWN_LENGTH, "…");
+    }
+
+    /**
+     * Returns the nearest value that the equivalent in Millrace can have.
+     *
+     * @param value a checked one
+     * @param maxBatchBytes the broker's limit
+     */
+    String toOurs(String value, int maxBatchBytes) {
+        return switch (String.valueOf(ours)) {
+            case CleanupConfig.POLICY -> value.isEmpty() ? CleanupConfig.NONE : value;
+            case CleanupConfig.DELETE_RETENTION, CleanupConfig.MIN_LAG, CleanupConfig.MAX_LAG ->
+                clamp(value, 0, CleanupConfig.MOST_MILLIS);
+            case TopicConfig.MAX_BATCH_BYTES -> clamp(value, TopicConfig.LEAST_BATCH_BYTES, maxBatchBytes);
+            case TopicRetention.MILLIS -> retention(value, TopicRetention.LEAST_MILLIS, TopicRetention.MOST_MILLIS);
+            case TopicRetention.BYTES -> retention(value, TopicRetention.LEAST_BYTES, TopicRetention.MOST_BYTES);
+            default -> value;
+        };
+    }
+
+    /** Returns a value of the equivalent in Millrace as Kafka writes it. */
+    String fromOurs(String value) {
+        return switch (String.valueOf(ours)) {
+            case CleanupConfig.POLICY -> value.equals(CleanupConfig.NONE) ? "" : value;
+            case CleanupConfig.MAX_LAG -> value.equals(Long.toString(CleanupConfig.MOST_MILLIS)) ? NO_LIMIT : value;
+            default -> value;
+        };
+    }
+
+    private static String clamp(String value, long min, long max) {
+        return Long.toString(Math.max(min, Math.min(max, Long.parseLong(value))));
+    }
+
+    /** A limit above the maximum becomes no limit, so that no record is deleted earlier than requested. */
+    private static String retention(String value, long min, long max) {
+        long limit = Long.parseLong(value);
+        return limit < 0 || limit > max ? UNLIMITED : clamp(value, min, max);
+    }
+}
