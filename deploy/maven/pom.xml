@@ -192,6 +192,10 @@
                   <resource>META-INF/THIRD-PARTY</resource>
                   <file>${project.basedir}/THIRD-PARTY</file>
                 </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/NOTICE</resource>
+                  <file>${project.basedir}/NOTICE</file>
+                </transformer>
               </transformers>
             </configuration>
           </execution>
@@ -346,6 +350,10 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
                   <resource>META-INF/THIRD-PARTY</resource>
                   <file>${project.basedir}/THIRD-PARTY</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/NOTICE</resource>
+                  <file>${project.basedir}/NOTICE</file>
                 </transformer>
               </transformers>
             </configuration>

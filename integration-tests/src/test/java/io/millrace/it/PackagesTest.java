@@ -88,4 +88,12 @@ class PackagesTest {
             assertThat(DEPLOY.resolve(each.getKey())).content().contains(each.getValue());
         }
     }
+
+    @Test
+    void bothShadedJarsHaveTheNoticesOfTheirLibraries() throws IOException {
+        assertThat(Files.readAllLines(DEPLOY.resolve("maven/pom.xml")))
+                .filteredOn(line -> line.contains("<resource>META-INF/NOTICE</resource>"))
+                .hasSize(2);
+        assertThat(DEPLOY.resolve("maven/NOTICE")).content().contains("The gRPC Authors", "The Netty Project");
+    }
 }
