@@ -16,6 +16,7 @@ import io.millrace.client.TopicPartition;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.cluster.MetricsPage;
 import io.millrace.it.load.Meanwhile;
+import io.millrace.testing.CommitSeeds;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CleaningKillIT {
     private static final String TOPIC = "states";
     private static final int KILLS = Integer.getInteger("millrace.kills", 4);
-    private static final long SEED = Long.getLong("millrace.seed", 20261219L);
+    private static final long SEED = CommitSeeds.of(CleaningKillIT.class, 20261219L);
     private static final int KEYS = 500;
     private static final int AT_ONCE = 100;
     private static final int VALUE_BYTES = 1_000;

@@ -7,6 +7,7 @@ import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Nemesis;
 import io.millrace.it.load.Workload;
+import io.millrace.testing.CommitSeeds;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullStage
 @Timeout(600)
 class ClusterIT {
-    private static final long SEED = Long.getLong("millrace.seed", 20261125L);
+    private static final long SEED = CommitSeeds.of(ClusterIT.class, 20261125L);
     private static final Duration RECOVERY = Duration.ofSeconds(60);
     private static final int PARTITIONS = 6;
 

@@ -16,6 +16,7 @@ import io.millrace.it.check.History.Fate;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.load.Workload;
+import io.millrace.testing.CommitSeeds;
 import io.millrace.testing.FullStage;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ class CrashIT {
     private static final String TOPIC = "crash";
     private static final int PARTITIONS = 3;
     private static final int ROUNDS = Integer.getInteger("millrace.rounds", 3);
-    private static final long SEED = Long.getLong("millrace.seed", 20261125L);
+    private static final long SEED = CommitSeeds.of(CrashIT.class, 20261125L);
 
     private final History history = new History();
 

@@ -12,6 +12,7 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.TopicPartition;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.testing.CommitSeeds;
 import io.millrace.testing.DiskUse;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
@@ -41,7 +42,7 @@ class DamageIT {
     private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);
     private static final int RECORDS = 4_000;
     private static final int RECORDS_IN_A_FLUSH = 100;
-    private static final long SEED = Long.getLong("millrace.seed", 20261125L);
+    private static final long SEED = CommitSeeds.of(DamageIT.class, 20261125L);
 
     @Test
     void aFlippedBitInASegmentCostsTheDamagedOffsetsOnly(@TempDir Path directory) throws Exception {

@@ -11,6 +11,7 @@ import io.millrace.client.QueueDescription;
 import io.millrace.client.QueueMessage;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
+import io.millrace.testing.CommitSeeds;
 import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(MillraceExtension.class)
 class DelayedMessagesIT {
     private static final int MESSAGES = Integer.getInteger("millrace.delayed", 20_000);
-    private static final long SEED = Long.getLong("millrace.seed", 1);
+    private static final long SEED = CommitSeeds.of(DelayedMessagesIT.class, 1);
     private static final Duration SPAN = Duration.ofDays(30);
 
     /** In which the clock is turned, once all that was handed out is settled: it is longer than a lease. */

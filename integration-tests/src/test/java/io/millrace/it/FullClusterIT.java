@@ -2,7 +2,6 @@ package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Consumer;
@@ -15,6 +14,7 @@ import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.MetricsPage;
 import io.millrace.it.cluster.SmallDisk;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -85,7 +85,7 @@ class FullClusterIT {
         try {
             return SmallDisk.on(directory, DISK_BYTES);
         } catch (IllegalStateException e) {
-            return abort("this needs the right to mount a file system: " + e.getMessage());
+            throw Prerequisites.missing("This test needs the right to mount a file system: " + e.getMessage());
         }
     }
 

@@ -2,7 +2,6 @@ package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -14,6 +13,7 @@ import io.millrace.client.NewTopic;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.cluster.SmallDisk;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Prerequisites;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.ProduceServiceGrpc;
@@ -99,7 +99,7 @@ class FullDiskIT {
         try {
             return SmallDisk.on(directory, DISK_BYTES);
         } catch (IllegalStateException e) {
-            return abort("this needs the right to mount a file system: " + e.getMessage());
+            throw Prerequisites.missing("This test needs the right to mount a file system: " + e.getMessage());
         }
     }
 

@@ -17,6 +17,7 @@ import io.millrace.client.Verification.Damage;
 import io.millrace.client.Verification.Shard;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
+import io.millrace.testing.CommitSeeds;
 import io.millrace.testing.DiskUse;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
@@ -40,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullStage
 @Timeout(600)
 class VerifyIT {
-    private static final long SEED = Long.getLong("millrace.seed", 20261125L);
+    private static final long SEED = CommitSeeds.of(VerifyIT.class, 20261125L);
     private static final String TOPIC = "rot";
     private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);
     private static final int RECORDS = 3_000;

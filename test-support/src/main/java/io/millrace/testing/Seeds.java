@@ -11,8 +11,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Runs a test method once for each of a number of seeds, given to its {@code long} parameter.
  *
- * <p>The seeds of a method are the same in every run, so that a build that was green stays green. Two system properties
- * change them: {@code -Dmillrace.seeds=5000} sets the count for all methods (the longer sequence begins with the shorter
+ * <p>The seeds of a method are the same in every run, except that CI derives a quarter of them from the commit
+ * ({@link CommitSeeds}). Two more system properties change them: {@code -Dmillrace.seeds=5000} sets the count for all methods (the longer sequence begins with the shorter
  * one), and {@code -Dmillrace.seed=42} runs that one seed alone. A failure names its seed.
  */
 @Documented

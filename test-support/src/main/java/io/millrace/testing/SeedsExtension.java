@@ -22,6 +22,7 @@ import org.opentest4j.TestAbortedException;
 final class SeedsExtension implements TestTemplateInvocationContextProvider {
     private static final String ONE_SEED = "millrace.seed";
     private static final String SEED_COUNT = "millrace.seeds";
+    private static final int PRINTED_SEEDS = 3;
 
     @Override
     public boolean supportsTestTemplate(ExtensionContext context) {
@@ -35,8 +36,35 @@ final class SeedsExtension implements TestTemplateInvocationContextProvider {
             throw new ExtensionConfigurationException("@Seeds needs a parameter of type long on " + method);
         }
         int annotated = method.getAnnotation(Seeds.class).value();
-        return seeds(method, annotated, System.getProperty(ONE_SEED), System.getProperty(SEED_COUNT))
-                .mapToObj(seed -> new SeedInvocation(method, seed));
+        String oneSeed = System.getProperty(ONE_SEED);
+        long[] seeds = seeds(method, annotated, oneSeed, System.getProperty(SEED_COUNT))
+                .toArray();
+        String commit = CommitSeeds.commit();
+        if (commit != null && oneSeed == null) {
+            long[] derived = derived(method, seeds.length, commit);
+            System.arraycopy(derived, 0, seeds, seeds.length - derived.length, derived.length);
+            print(method, commit, derived);
+        }
+        return Arrays.stream(seeds).mapToObj(seed -> new SeedInvocation(method, seed));
+    }
+
+    /** Returns the seeds that replace the last quarter of the fixed ones. The first fixed seed always stays. */
+    static long[] derived(Method method, int count, String commit) {
+        return new SplittableRandom(CommitSeeds.derive(commit, name(method)))
+                .longs((count + 2) / 4)
+                .toArray();
+    }
+
+    private static void print(Method method, String commit, long[] derived) {
+        if (derived.length > 0) {
+            long[] first = Arrays.copyOf(derived, Math.min(derived.length, PRINTED_SEEDS));
+            System.out.println(name(method) + ": " + derived.length + " seeds from -D" + CommitSeeds.PROPERTY + "="
+                    + commit + ", beginning with " + Arrays.toString(first));
+        }
+    }
+
+    private static String name(Method method) {
+        return method.getDeclaringClass().getName() + '#' + method.getName();
     }
 
     /** The seeds to run; each property is null when not set. */
@@ -48,8 +76,7 @@ final class SeedsExtension implements TestTemplateInvocationContextProvider {
         if (count < 1) {
             throw new ExtensionConfigurationException("At least one seed is needed, not " + count + ", for " + method);
         }
-        String name = method.getDeclaringClass().getName() + '#' + method.getName();
-        return new SplittableRandom(name.hashCode()).longs(count);
+        return new SplittableRandom(name(method).hashCode()).longs(count);
     }
 
     private static long number(String property, String value) {

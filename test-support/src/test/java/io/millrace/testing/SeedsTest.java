@@ -31,6 +31,17 @@ class SeedsTest {
     }
 
     @Test
+    void derivesAQuarterOfTheSeedsFromTheCommit() {
+        long[] derived = SeedsExtension.derived(method(), 40, "1a2b");
+        assertThat(derived)
+                .hasSize(10)
+                .isEqualTo(SeedsExtension.derived(method(), 40, "1a2b"))
+                .doesNotContain(SeedsExtension.derived(method(), 40, "1a2c"));
+        assertThat(SeedsExtension.derived(method(), 2, "1a2b")).hasSize(1);
+        assertThat(SeedsExtension.derived(method(), 1, "1a2b")).isEmpty();
+    }
+
+    @Test
     void runsOneSeedAloneWhenAsked() {
         assertThat(seeds(3, "-42", "200")).containsExactly(-42L);
     }

@@ -1,5 +1,6 @@
 package io.millrace.it.cluster;
 
+import io.millrace.testing.Prerequisites;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
@@ -84,7 +85,8 @@ final class NamespaceNetwork implements Network {
                 .count();
     }
 
-    static boolean isPossible() {
+    /** Whether this process may create network namespaces. In CI it must: tests would skip their faults otherwise. */
+    static synchronized boolean isPossible() {
         String probe = "mrprobe" + ProcessHandle.current().pid() % 10_000;
         boolean possible = Commands.attempt("ip", "netns", "add", probe).code() == 0
                 && Commands.attempt("ip", "link", "add", probe, "type", "bridge")
@@ -92,6 +94,9 @@ final class NamespaceNetwork implements Network {
                         == 0;
         Commands.attempt("ip", "link", "del", probe);
         Commands.attempt("ip", "netns", "del", probe);
+        if (!possible && Prerequisites.areRequired()) {
+            throw Prerequisites.missing("Network namespaces need root and the ip command");
+        }
         return possible;
     }
 

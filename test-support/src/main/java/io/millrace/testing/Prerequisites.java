@@ -1,0 +1,20 @@
+package io.millrace.testing;
+
+import org.opentest4j.TestAbortedException;
+
+/** What a test needs of its machine, such as root. Without it the test is skipped, but in CI it fails. */
+public final class Prerequisites {
+    private Prerequisites() {}
+
+    /** Whether every test must run. CI systems set the variable {@code CI}. */
+    public static boolean areRequired() {
+        return System.getenv("CI") != null;
+    }
+
+    /** Returns the exception that ends a test which lacks something. */
+    public static RuntimeException missing(String what) {
+        return areRequired()
+                ? new IllegalStateException(what + ". CI skips no test: run it as root, on a machine that allows this.")
+                : new TestAbortedException(what);
+    }
+}
