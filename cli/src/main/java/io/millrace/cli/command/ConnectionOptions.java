@@ -254,13 +254,7 @@ public final class ConnectionOptions {
     /** The CA and token of MILLRACE_DATA_DIRECTORY apply if the address is that of the directory's broker. */
     private Target named(Terminal terminal, String address, String origin) {
         AdminTokenFile local = AdminTokenFile.ofBrokerAt(address, terminal.environment());
-        if (local == null) {
-            return new Target(address, forward, origin);
-        }
-        // Options that name whom to trust come first.
-        return secured == null
-                ? withAdminToken(terminal, address, origin, local)
-                : new Target(address, forward, origin, local);
+        return local == null ? new Target(address, forward, origin) : withAdminToken(terminal, address, origin, local);
     }
 
     private Target withAdminToken(Terminal terminal, String address, String origin, AdminTokenFile local) {
