@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
@@ -30,10 +31,12 @@ import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.utils.Utils;
 
 /** A connection that sends single requests of the group protocol, without the retries of Kafka's clients. */
@@ -53,6 +56,22 @@ final class GroupConnection implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Sends a request of a version without tagged fields, and does not read its response. */
+    void send(int version, ApiMessage request) throws IOException {
+        RequestHeaderData header =
+                new RequestHeaderData().setRequestApiKey(request.apiKey()).setRequestApiVersion((short) version);
+        byte[] bytes = Utils.toArray(RequestUtils.serialize(header, (short) 1, request, (short) version));
+        socket.getOutputStream()
+                .write(ByteBuffer.allocate(Integer.BYTES + bytes.length)
+                        .putInt(bytes.length)
+                        .put(bytes)
+                        .array());
+    }
+
+    int receivedBytes() throws IOException {
+        return socket.getInputStream().available();
     }
 
     static JoinGroupRequestData joining(String group, int metadataBytes) {
@@ -92,15 +111,18 @@ final class GroupConnection implements AutoCloseable {
                 .toList())));
     }
 
-    Errors sync(Member member, byte[] assignment) {
-        SyncGroupRequestData request = new SyncGroupRequestData()
+    static SyncGroupRequestData syncing(Member member, byte[] assignment) {
+        return new SyncGroupRequestData()
                 .setGroupId(member.group())
                 .setMemberId(member.id())
                 .setGenerationId(member.generation())
                 .setAssignments(List.of(new SyncGroupRequestData.SyncGroupRequestAssignment()
                         .setMemberId(member.id())
                         .setAssignment(assignment)));
-        return Errors.forCode(((SyncGroupResponseData) ask(2, request)).errorCode());
+    }
+
+    Errors sync(Member member, byte[] assignment) {
+        return Errors.forCode(((SyncGroupResponseData) ask(2, syncing(member, assignment))).errorCode());
     }
 
     Errors heartbeat(Member member) {

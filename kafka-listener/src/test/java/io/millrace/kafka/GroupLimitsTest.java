@@ -53,6 +53,29 @@ class GroupLimitsTest {
     }
 
     @Test
+    void clientsThatDoNotReadGetFewCopiesOfAnAssignment(@TempDir Path directory) throws Exception {
+        int errorResponseBytes = 18;
+        List<GroupConnection> stalled = new ArrayList<>();
+        try (KafkaBroker broker =
+                        KafkaBroker.start(directory, "kafka.group-initial-delay=0ms", "limits.bytes-in-flight=32MiB");
+                GroupConnection leader = new GroupConnection(broker)) {
+            Member member = leader.join("large", new byte[7 * MIB]);
+            for (int i = 0; i < 8; i++) {
+                stalled.add(new GroupConnection(broker));
+                stalled.get(i).send(2, GroupConnection.syncing(member, NOTHING));
+            }
+            await().atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() -> assertThat(stalled)
+                            .anySatisfy(one -> assertThat(one.receivedBytes()).isEqualTo(errorResponseBytes)));
+            leader.join("small", NOTHING);
+        } finally {
+            for (GroupConnection one : stalled) {
+                one.close();
+            }
+        }
+    }
+
+    @Test
     void largeMembersDoNotLockOutSmallOnes(@TempDir Path directory) throws Exception {
         try (KafkaBroker broker =
                         KafkaBroker.start(directory, "kafka.group-initial-delay=0ms", "limits.bytes-in-flight=32MiB");

@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Limits the heap that the members of all groups occupy at this broker. Members outlive their requests and connections,
  * so a client that would exceed the limit is refused and does not wait. The last quarter is a reserve of which each
- * connection gets only a little. So a client that fills the rest does not lock out ordinary members. Thread safe.
+ * connection gets only a little. So a client that fills the rest does not lock out ordinary members. While
+ * clients are refused, sessions last a minute at most, so members that have gone release their memory. Thread safe.
  */
 public final class GroupMemory {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMemory.class);
@@ -24,6 +25,9 @@ public final class GroupMemory {
     private static final long MIN_BYTES = 16 << 20;
     private static final long RESERVE_BYTES_PER_CONNECTION = 16 << 10;
     private static final long WARN_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** The longest session while memory is short, and how long it counts as short after a refusal. */
+    private static final long SHORT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final long maxBytes;
     private final LongSupplier nanos;
@@ -42,6 +46,9 @@ public final class GroupMemory {
     @GuardedBy("lock")
     private long warnedAt;
 
+    @GuardedBy("lock")
+    private long refusedAt;
+
     /** The memory of one group. Owned by the thread of that group. */
     public final class Account {
         private long bytes;
@@ -58,6 +65,14 @@ public final class GroupMemory {
             }
             bytes = actualBytes;
         }
+
+        /** Returns how long a member may be silent, whatever its session timeout; {@link Long#MAX_VALUE}: no limit. */
+        public long maxSessionNanos() {
+            synchronized (lock) {
+                boolean isShort = usedBytes > maxBytes / 2 && nanos.getAsLong() - refusedAt < SHORT_NANOS;
+                return isShort ? SHORT_NANOS : Long.MAX_VALUE;
+            }
+        }
     }
 
     /** @param bytesInFlight the value of {@code limits.bytes-in-flight}; members may occupy half as much */
@@ -65,6 +80,7 @@ public final class GroupMemory {
         this.maxBytes = Math.max(MIN_BYTES, bytesInFlight / 2);
         this.nanos = nanos;
         this.warnedAt = nanos.getAsLong() - WARN_NANOS;
+        this.refusedAt = nanos.getAsLong() - SHORT_NANOS;
     }
 
     public Account open() {
@@ -112,6 +128,7 @@ public final class GroupMemory {
                 reserved.put(connection, taken);
                 return;
             }
+            refusedAt = nanos.getAsLong();
             String message = "The members of groups occupy " + usedBytes + " of " + maxBytes + " bytes at this broker,"
                     + " and " + growthBytes + " more do not fit. Stop unused members, or raise limits.bytes-in-flight.";
             if (nanos.getAsLong() - warnedAt >= WARN_NANOS) {

@@ -165,6 +165,7 @@ final class LiveGroup {
 
     void on(GroupEvent event) {
         if (!isOver) {
+            state.limitSessions(memory.maxSessionNanos());
             List<GroupAction> actions = state.on(event, thread.nanos());
             memory.settle(state.heapBytes());
             actions.forEach(this::act);

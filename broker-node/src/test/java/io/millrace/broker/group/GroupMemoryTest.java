@@ -1,8 +1,10 @@
 package io.millrace.broker.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class GroupMemoryTest {
@@ -25,8 +27,14 @@ final class GroupMemoryTest {
 
     @Test
     void aFullBrokerAdmitsOnlyMembersThatDoNotGrow() {
-        memory.open().settle(16 * MIB);
+        GroupMemory.Account group = memory.open();
+        group.settle(16 * MIB);
         memory.admit(this, 0, "group/g");
+        assertThat(group.maxSessionNanos()).isEqualTo(Long.MAX_VALUE);
+
         assertThatThrownBy(() -> memory.admit(this, 1, "group/g")).hasMessageContaining("limits.bytes-in-flight");
+        assertThat(group.maxSessionNanos()).isEqualTo(TimeUnit.MINUTES.toNanos(1));
+        group.settle(MIB);
+        assertThat(group.maxSessionNanos()).isEqualTo(Long.MAX_VALUE);
     }
 }

@@ -181,6 +181,14 @@ final class RunningGroup {
         }
     }
 
+    /** Removes silent members before their sessions end, if the broker has no memory for new ones. */
+    void removeSilent() {
+        long maxNanos = memory.maxSessionNanos();
+        if (maxNanos != Long.MAX_VALUE) {
+            perform(state.removeSilent(maxNanos, thread.nanos()));
+        }
+    }
+
     void tick() {
         perform(state.tick(thread.nanos()));
     }

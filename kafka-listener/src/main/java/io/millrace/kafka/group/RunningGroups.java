@@ -80,6 +80,7 @@ final class RunningGroups {
                 end(one);
             } else {
                 one.removeRevoked();
+                one.removeSilent();
                 one.repairStored();
             }
         }

@@ -65,6 +65,7 @@ public final class GroupState {
     private long retargetAt = NEVER;
     private long proposeAt;
     private long lookAt = NEVER;
+    private long maxAwayNanos = NEVER;
     private long lastProposal;
     private GroupAction.@Nullable Propose proposed;
 
@@ -185,6 +186,11 @@ public final class GroupState {
         return seat != null && session.id.equals(seat.owner);
     }
 
+    /** Limits the session timeout of disconnected members. */
+    public void limitSessions(long maxNanos) {
+        maxAwayNanos = maxNanos;
+    }
+
     /** Returns an estimate of the heap that the members occupy. */
     public long heapBytes() {
         return sessions.heapBytes();
@@ -278,7 +284,8 @@ public final class GroupState {
             if (late >= LOOK_NANOS) {
                 session.heardAt += late;
             }
-            if (now - session.heardAt >= session.facts.sessionTimeoutNanos()) {
+            long timeout = Math.min(session.facts.sessionTimeoutNanos(), session.isAway() ? maxAwayNanos : NEVER);
+            if (now - session.heardAt >= timeout) {
                 remove(session, Why.TIMED_OUT);
             }
         }

@@ -23,10 +23,10 @@ public final class GroupApis {
         return List.of(
                 Api.of(8, 2, 9, 8, OffsetCommitRequestData::new, new OffsetCommit(core, groups)),
                 Api.of(9, 1, 9, 6, OffsetFetchRequestData::new, new OffsetFetch(core)),
-                Api.of(11, 0, 9, 6, JoinGroupRequestData::new, new JoinGroup(groups)),
+                Api.of(11, 0, 9, 6, JoinGroupRequestData::new, new JoinGroup(core, groups)),
                 Api.of(12, 0, 4, 4, HeartbeatRequestData::new, new Heartbeat(groups)),
                 Api.of(13, 0, 5, 4, LeaveGroupRequestData::new, new LeaveGroup(groups)),
-                Api.of(14, 0, 5, 4, SyncGroupRequestData::new, new SyncGroup(groups)),
+                Api.of(14, 0, 5, 4, SyncGroupRequestData::new, new SyncGroup(core, groups)),
                 Api.of(15, 0, 6, 5, DescribeGroupsRequestData::new, new DescribeGroups(core, groups)),
                 Api.of(16, 0, 5, 3, ListGroupsRequestData::new, new ListGroups(core, groups)),
                 Api.of(42, 0, 3, 2, DeleteGroupsRequestData::new, new DeleteGroups(core)),

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.api.Api;
+import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.Coordinator;
@@ -19,7 +20,7 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
 
 /** Adds a member to a group. The response waits until the group's rebalance begins its next phase. */
-record JoinGroup(Coordinator groups) implements Api.Handler<JoinGroupRequestData> {
+record JoinGroup(KafkaCore core, Coordinator groups) implements Api.Handler<JoinGroupRequestData> {
     private static final int FIRST_WITH_REBALANCE_TIMEOUT = 1;
     private static final int FIRST_WITH_REQUIRED_ID = 4;
     private static final int FIRST_WITH_PROTOCOL_TYPE = 7;
@@ -62,14 +63,21 @@ record JoinGroup(Coordinator groups) implements Api.Handler<JoinGroupRequestData
                                 newId,
                                 call.version() >= FIRST_WITH_REQUIRED_ID,
                                 call.version() >= FIRST_WITH_SKIPPED_ASSIGNMENT))
-                .handle((joined, failure) -> failure == null
-                        ? response(joined, call)
-                        : failed(
-                                GroupFaults.code(failure, "") == ErrorCode.GROUP_HAS_MEMBERS
-                                        ? KafkaError.INCONSISTENT_GROUP_PROTOCOL
-                                        : GroupFaults.code(failure),
-                                memberId,
-                                version));
+                .thenCompose(joined -> LargeResponses.build(core, call, bytes(joined), () -> response(joined, call)))
+                .exceptionally(failure -> failed(
+                        GroupFaults.code(failure, "") == ErrorCode.GROUP_HAS_MEMBERS
+                                ? KafkaError.INCONSISTENT_GROUP_PROTOCOL
+                                : GroupFaults.code(failure),
+                        memberId,
+                        version));
+    }
+
+    private static long bytes(Action.Joined joined) {
+        return joined.members().stream()
+                .mapToLong(one -> (long) one.id().length()
+                        + one.instance().length()
+                        + one.metadata(joined.protocol()).size())
+                .sum();
     }
 
     private static List<Snapshot.Protocol> protocols(JoinGroupRequestData request) {

@@ -565,6 +565,17 @@ public final class ClassicGroup {
         return done();
     }
 
+    /** Removes the members that have been silent for some time, whatever their sessions, and all unused ids. */
+    public List<Action> removeSilent(long silentNanos, long now) {
+        promised.clear();
+        for (Seat one : members.all()) {
+            if (!one.isWaiting() && now - one.heardAt() >= silentNanos) {
+                remove(one, now);
+            }
+        }
+        return tick(now);
+    }
+
     /** Removes members whose sessions have expired, and continues a rebalance whose time is over. */
     public List<Action> tick(long now) {
         promised.values().removeIf(until -> until <= now);

@@ -282,6 +282,22 @@ class GroupHistoriesTest {
     }
 
     @Test
+    void silentMembersReleaseTheirMemoryEarly() {
+        for (String id : List.of("heard", "silent")) {
+            var unused = group.join(new Join(++numbers, "consumer", member(new Client("")), id, false, true), 0);
+        }
+        long second = TimeUnit.SECONDS.toNanos(1);
+        var unusedJoins = group.tick(second);
+        assertThat(group.heartbeat("heard", "", group.generation(), 3 * second)).isEqualTo(KafkaError.NONE);
+        long bytes = group.heapBytes();
+
+        var unused = group.removeSilent(3 * second, 4 * second);
+
+        assertThat(group.snapshot().members()).map(Snapshot.Member::id).containsExactly("heard");
+        assertThat(group.heapBytes()).isLessThan(bytes);
+    }
+
+    @Test
     void aMemberOutlivesALeaderThatNeverSyncs() {
         for (String id : List.of("leader", "follower")) {
             var unused = group.join(new Join(++numbers, "consumer", member(new Client("")), id, false, true), 0);
