@@ -66,6 +66,8 @@ final class ImageSettingsIT {
             Map<String, String> variables = Map.of(
                     "MILLRACE_DATA_DIRECTORY",
                     broker.data().toString(),
+                    "MILLRACE_SERVER_NAME",
+                    "localhost",
                     "MILLRACE_BOOTSTRAP",
                     ADDRESS + ":" + broker.port("grpcPort"));
             CliTool.Run run = CliTool.in(directory, "").runWith(InputStream.nullInputStream(), variables, "whoami");
