@@ -82,9 +82,10 @@ public final class QueueDispatch {
         this.cacheMemory = new CacheMemory(loader.admission());
     }
 
-    /** Sets the receiver of the queues' events. */
+    /** Sets the receiver of the queues' events. It is told of all active queues, whose messages may have died before. */
     public void listen(QueueListener receiver) {
         listener = receiver;
+        thread.run(() -> live.values().forEach(LiveQueue::died));
     }
 
     /** The calls of a worker. Each call runs on the queues' thread, in order. */

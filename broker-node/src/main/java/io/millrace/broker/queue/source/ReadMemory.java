@@ -12,12 +12,12 @@ public final class ReadMemory {
     private long used;
 
     /** Ends a read that has to wait for a larger grant. {@link RecordLoader} then repeats the read. */
-    static final class Shortage extends RuntimeException {
+    static final class ShortageException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         final long neededBytes;
 
-        private Shortage(long neededBytes) {
+        private ShortageException(long neededBytes) {
             super(null, null, false, false);
             this.neededBytes = neededBytes;
         }
@@ -46,10 +46,10 @@ public final class ReadMemory {
         return isResized;
     }
 
-    /** Adds bytes without which the read makes no progress. Throws {@link Shortage}. */
+    /** Adds bytes without which the read makes no progress. Throws {@link ShortageException}. */
     void add(long bytes) {
         if (!tryAdd(bytes)) {
-            throw new Shortage(used + bytes);
+            throw new ShortageException(used + bytes);
         }
     }
 

@@ -65,7 +65,7 @@ public record RecordLoader(Admission admission, Executor readers) {
             T value = read.apply(memory);
             grant.settle(memory.used());
             result.complete(new Loaded<>(value, grant));
-        } catch (ReadMemory.Shortage e) {
+        } catch (ReadMemory.ShortageException e) {
             grant.close();
             admit(caller, e.neededBytes + Math.min(e.neededBytes, MAX_HEADROOM_BYTES), read, result);
         } catch (RuntimeException e) {
