@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
         footer = {
             "",
             "Examples:",
-            "  millrace topic create flights --partitions 6",
+            "  millrace topic create flights --partitions 8",
             "  millrace topic list",
             "  millrace topic describe flights"
         })

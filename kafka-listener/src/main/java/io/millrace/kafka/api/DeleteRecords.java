@@ -1,6 +1,7 @@
 package io.millrace.kafka.api;
 
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
@@ -36,7 +37,7 @@ record DeleteRecords(KafkaCore core) implements Api.Handler<DeleteRecordsRequest
                 try {
                     Topic topic = core.core().partitions().topic(call.caller(), name);
                     if (isOnlyCompacted(topic)) {
-                        call.caller().requireTopic(Operation.DELETE, name);
+                        call.caller().check(Operation.DELETE, Resource.topic(name));
                         response.topics().add(result(name, offsets, number -> compacted(topic, number)));
                     } else {
                         trims.add(new Topics.Trim(topic, offsets));

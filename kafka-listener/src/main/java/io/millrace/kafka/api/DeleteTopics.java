@@ -63,7 +63,7 @@ record DeleteTopics(KafkaCore core) implements Api.Handler<DeleteTopicsRequestDa
         }
         Topic found = core.topic(call, id);
         return new Target(
-                found != null && call.caller().may(Operation.DESCRIBE, Resource.topic(found.name()))
+                found != null && call.caller().mayOrReport(Operation.DESCRIBE, Resource.topic(found.name()))
                         ? found.name()
                         : null,
                 wanted.topicId());

@@ -92,8 +92,7 @@ record DescribeConfigs(KafkaCore core) implements Api.Handler<DescribeConfigsReq
 
     /** @param id empty: the settings that all brokers of the cluster share */
     private Collection<Shown> broker(Call call, String id) throws RefusalException {
-        if (!call.caller().may(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER)) {
-            call.caller().reportRefusal(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER);
+        if (!call.caller().mayOrReport(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER)) {
             throw new RefusalException(
                     KafkaError.CLUSTER_AUTHORIZATION_FAILED,
                     "The user lacks the right to read the cluster's settings.");

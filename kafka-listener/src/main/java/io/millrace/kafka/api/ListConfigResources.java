@@ -32,8 +32,7 @@ record ListConfigResources(KafkaCore core) implements Api.Handler<ListConfigReso
         List<Byte> wanted = call.version() == 0
                 ? List.of(CLIENT_METRICS)
                 : request.resourceTypes().isEmpty() ? ALL : request.resourceTypes();
-        if (!call.caller().may(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER)) {
-            call.caller().reportRefusal(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER);
+        if (!call.caller().mayOrReport(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER)) {
             response.setErrorCode(KafkaError.CLUSTER_AUTHORIZATION_FAILED);
         } else if (!ALL.containsAll(wanted)) {
             response.setErrorCode(KafkaError.UNSUPPORTED_VERSION);

@@ -171,7 +171,9 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
             Call call, MetadataRequestTopic wanted, Map<String, Fault> notCreated, Map<Integer, Seats> seats) {
         if (isById(wanted)) {
             Topic topic = topic(call, wanted);
-            return topic == null || !isVisible(call, topic)
+            return topic == null
+                            || !call.caller().mayOrReport(Operation.DESCRIBE, Resource.topic(topic.name()))
+                            || topic.state() != Topic.State.LIVE
                     ? ResponseItems.metadata().setTopicId(wanted.topicId()).setErrorCode(KafkaError.UNKNOWN_TOPIC_ID)
                     : described(topic, seats);
         }

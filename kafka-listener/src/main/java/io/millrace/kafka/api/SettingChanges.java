@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Changes the settings of topics, for both APIs that do so. */
 record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
-        implements TopicBatch<SettingChanges.Wanted, Topics.Change, SettingChanges.Result> {
+        implements TopicBatch<SettingChanges.Wanted, Topics.SettingsChange, SettingChanges.Result> {
     /** A resource of a request. */
     record Wanted(byte type, String name, Edit edit) {}
 
@@ -47,20 +47,20 @@ record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
     }
 
     @Override
-    public Topics.Change check(Wanted wanted) throws RefusalException {
+    public Topics.SettingsChange check(Wanted wanted) throws RefusalException {
         if (wanted.type() != DescribeConfigs.TOPIC) {
             throw new RefusalException(
                     KafkaError.INVALID_REQUEST,
                     "Only settings of topics can be changed. Those of brokers are in their configuration files.");
         }
         Topic topic = core.core().partitions().topic(call.caller(), wanted.name());
-        return new Topics.Change(
-                wanted.name(),
-                translate(core, wanted.edit().apply(core.settings().shown(topic))));
+        TopicChanges.Settings change =
+                translate(core, wanted.edit().apply(core.settings().shown(topic)));
+        return new Topics.SettingsChange(wanted.name(), change);
     }
 
     @Override
-    public List<ItemResult<Topic>> execute(List<Topics.Change> changes) {
+    public List<ItemResult<Topic>> execute(List<Topics.SettingsChange> changes) {
         return core.core().topics().alterAll(call.caller(), changes, validateOnly, core.deadline(0));
     }
 

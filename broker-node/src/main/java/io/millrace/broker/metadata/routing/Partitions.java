@@ -112,7 +112,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         }
         Topic topic = live(caller.namespace(), topicId, name);
         if (topicId != null) {
-            if (!caller.may(Operation.DESCRIBE, Resource.topic(topic.name()))) {
+            if (!caller.mayOrReport(Operation.DESCRIBE, Resource.topic(topic.name()))) {
                 throw unknown(topicId.toString());
             }
             caller.requireTopic(operation, topic.name());

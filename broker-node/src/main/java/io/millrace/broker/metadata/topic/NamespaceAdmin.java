@@ -49,7 +49,11 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
     }
 
     public void create(Caller caller, Namespace namespace) {
-        caller.requireAdministrator(Operation.CREATE, Resource.namespace(namespace.checked()), false);
+        caller.administer(Operation.CREATE, Resource.namespace(namespace.checked()), false)
+                .run(() -> put(namespace));
+    }
+
+    private void put(Namespace namespace) {
         if (metadata.image().namespaces().contains(namespace)) {
             throw Fault.of(ErrorCode.NAMESPACE_ALREADY_EXISTS, namespace.resource(), "A namespace of this name exists.")
                     .asException();
@@ -89,7 +93,11 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
      * @param groups counts the groups of a caller's namespace, at all brokers
      */
     public void delete(Caller caller, Namespace namespace, ToIntFunction<Caller> groups) {
-        caller.requireAdministrator(Operation.DELETE, Resource.namespace(namespace.checked()), false);
+        caller.administer(Operation.DELETE, Resource.namespace(namespace.checked()), false)
+                .run(() -> remove(caller, namespace, groups));
+    }
+
+    private void remove(Caller caller, Namespace namespace, ToIntFunction<Caller> groups) {
         Caller inside = enter(caller, namespace);
         int count = namespace.isDefault() ? 0 : groups.applyAsInt(inside); // the metadata refuses the default one
         if (count > 0) {

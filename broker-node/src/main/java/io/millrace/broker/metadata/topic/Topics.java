@@ -1,10 +1,13 @@
 package io.millrace.broker.metadata.topic;
 
+import com.google.common.base.Ascii;
 import com.google.common.collect.Lists;
-import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import com.google.common.collect.Streams;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
@@ -27,17 +30,15 @@ import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.replication.state.CommandResult;
-import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.ShardCommand;
+import io.millrace.error.FaultException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -64,6 +65,8 @@ public record Topics(
         RandomGenerator random,
         LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(Topics.class);
+
+    private static final int MAX_AUDIT_DETAIL = 1_000;
 
     /**
      * The defaults and limits of topics.
@@ -114,7 +117,7 @@ public record Topics(
     public record Deletion(String name, @Nullable UUID id) {}
 
     /** A client's request to change the settings of a topic. */
-    public record Change(String name, TopicChanges.Settings settings) {}
+    public record SettingsChange(String name, TopicChanges.Settings settings) {}
 
     /** A client's request for more partitions; {@code count}: of the topic afterwards. */
     public record Increase(String name, int count) {}
@@ -142,10 +145,18 @@ public record Topics(
     /** As {@link #create}, for many topics with different names. */
     public List<ItemResult<Topic>> createAll(
             Caller caller, List<Request> requests, boolean validateOnly, long deadlineNanos) {
+        return audited(
+                requests,
+                request -> change(caller, Operation.CREATE, request.name(), ""),
+                validateOnly,
+                allowed -> createAllowed(caller, allowed, validateOnly, deadlineNanos));
+    }
+
+    private List<ItemResult<Topic>> createAllowed(
+            Caller caller, List<Request> requests, boolean validateOnly, long deadlineNanos) {
         AtomicLong planned = new AtomicLong(metadata.image().topics().partitions());
         Map<Integer, Integer> epochBases = epochBases();
         List<ItemResult<NewTopic>> checked = ItemResult.each(requests, request -> {
-            caller.requireTopic(Operation.CREATE, request.name());
             NewTopic wanted = checked(caller, request, planned.get()).withEpochBases(epochBases);
             // A topic that exists does not count against the limit of the later ones.
             if (metadata.image().topic(caller.qualify(request.name())) == null) {
@@ -270,8 +281,15 @@ public record Topics(
 
     /** As {@link #delete}, for many topics. Returns the topics as they were. */
     public List<ItemResult<Topic>> deleteAll(Caller caller, List<Deletion> deletions, long deadlineNanos) {
+        return audited(
+                deletions,
+                deletion -> change(caller, Operation.DELETE, deletion.name(), ""),
+                false,
+                allowed -> deleteAllowed(caller, allowed, deadlineNanos));
+    }
+
+    private List<ItemResult<Topic>> deleteAllowed(Caller caller, List<Deletion> deletions, long deadlineNanos) {
         List<ItemResult<Topic>> found = ItemResult.each(deletions, deletion -> {
-            caller.requireTopic(Operation.DELETE, deletion.name());
             Topic topic = partitions.anyTopic(caller, deletion.name());
             return require(deletion.id() == null || topic.id().equals(deletion.id()) ? topic : null, topic.name());
         });
@@ -289,17 +307,12 @@ public record Topics(
      * @return the new log starts
      */
     public SortedMap<Integer, Long> trim(Caller caller, String name, Map<Integer, Long> starts, long deadlineNanos) {
-        caller.requireTopic(Operation.DELETE, name);
-        Topic topic = partitions.topic(caller, name);
-        starts.keySet().forEach(number -> Partitions.shardOf(topic, number));
-        Map<Integer, Bounds> held = bounds(topic, Numbers.ALL, deadlineNanos);
-        starts.forEach((number, start) -> throwIf(trimFault(topic, number, start, held.get(number))));
-        SortedMap<Integer, Long> begun = new TreeMap<>();
-        Parallel.each(
-                        List.copyOf(starts.entrySet()),
-                        one -> Map.entry(one.getKey(), trim(topic, one.getKey(), one.getValue(), deadlineNanos)))
-                .forEach(result -> begun.put(result.get().getKey(), result.get().getValue()));
-        return begun;
+        return trimming(caller, name, starts)
+                .get(() -> new TopicTrim(partitions.topic(caller, name), sagas(deadlineNanos)).trimAll(starts));
+    }
+
+    private static Change trimming(Caller caller, String name, Map<Integer, Long> starts) {
+        return change(caller, Operation.DELETE, name, "delete records before " + starts);
     }
 
     /**
@@ -309,72 +322,25 @@ public record Topics(
      * @return for each topic the new log starts, by number of the partition
      */
     public List<Map<Integer, ItemResult<Long>>> trimAll(Caller caller, List<Trim> trims, long deadlineNanos) {
-        List<ItemResult<Map<Integer, ItemResult<Long>>>> results = Parallel.each(trims, trim -> {
-            caller.requireTopic(Operation.DELETE, trim.topic().name());
-            return trimEach(trim, deadlineNanos);
-        });
-        return Streams.zip(trims.stream(), results.stream(), (trim, result) -> {
-                    Fault fault = result.fault();
-                    return fault == null
-                            ? result.get()
-                            : Maps.asMap(trim.starts().keySet(), number -> ItemResult.<Long>failed(fault));
-                })
+        return Parallel.each(trims, trim -> trimEach(caller, trim, deadlineNanos)).stream()
+                .map(ItemResult::get)
                 .toList();
     }
 
-    private Map<Integer, ItemResult<Long>> trimEach(Trim trim, long deadlineNanos) {
-        Topic topic = trim.topic();
-        Map<Integer, Bounds> held = bounds(topic, Numbers.ALL, deadlineNanos);
-        List<Map.Entry<Integer, Long>> starts = List.copyOf(trim.starts().entrySet());
-        Iterator<ItemResult<Long>> results = Parallel.each(starts, one -> {
-                    int number = one.getKey();
-                    Bounds bounds = held.get(number);
-                    if (bounds == null) {
-                        var unused = Partitions.shardOf(topic, number); // throws if the topic has no such partition
-                        throw Fault.of(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The partition is being created.")
-                                .asException();
-                    }
-                    long start = one.getValue() == Trim.END ? bounds.logEnd() : one.getValue();
-                    throwIf(trimFault(topic, number, start, bounds));
-                    return trim(topic, number, start, deadlineNanos);
-                })
-                .iterator();
-        Map<Integer, ItemResult<Long>> byNumber = new TreeMap<>();
-        starts.forEach(one -> byNumber.put(one.getKey(), results.next()));
-        return byNumber;
-    }
-
-    private static @Nullable Fault trimFault(Topic topic, int number, long start, @Nullable Bounds held) {
-        String resource = Topic.resource(topic.name(), number);
-        if (start < 0) {
-            return Fault.of(ErrorCode.INVALID_REQUEST, resource, "An offset is 0 or more, not " + start + ".");
+    private Map<Integer, ItemResult<Long>> trimEach(Caller caller, Trim trim, long deadlineNanos) {
+        Map<Integer, ItemResult<Long>> starts = new TreeMap<>();
+        try {
+            trimming(caller, trim.topic().name(), trim.starts()).run(() -> {
+                starts.putAll(new TopicTrim(trim.topic(), sagas(deadlineNanos)).trimEach(trim.starts()));
+                // The audit log shows a failure only if no partition was trimmed.
+                if (starts.values().stream().allMatch(start -> start.fault() != null)) {
+                    starts.values().forEach(ItemResult::get);
+                }
+            });
+        } catch (FaultException e) {
+            trim.starts().keySet().forEach(number -> starts.putIfAbsent(number, ItemResult.failed(e.fault())));
         }
-        return held == null || start <= held.logEnd()
-                ? null
-                : Fault.of(
-                        ErrorCode.OFFSET_OUT_OF_RANGE,
-                        resource,
-                        "The partition ends at " + held.logEnd() + ": it cannot begin at " + start + ".",
-                        new Fault.OffsetRange(held.logStart(), held.logEnd(), held.logEnd(), held.logEnd()));
-    }
-
-    /** Trims a partition in several commands. */
-    private long trim(Topic topic, int number, long start, long deadlineNanos) {
-        ShardCommand trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
-        while (true) {
-            CommandResult result = sagas(deadlineNanos).execute(Partitions.shardOf(topic, number), trim, topic);
-            if (!(result instanceof CommandResult.PartitionTrimmed trimmed)) {
-                throw new IllegalStateException("a trim is answered with " + result);
-            }
-            if (trimmed.logStart() >= start) {
-                LOG.info(
-                        "Partition {} of topic {} begins at {} now, on request",
-                        number,
-                        topic.qualifiedName(),
-                        trimmed.logStart());
-                return trimmed.logStart();
-            }
-        }
+        return starts;
     }
 
     /** Returns the offsets and sizes of some of the partitions, by number, from their leaders. */
@@ -385,7 +351,8 @@ public record Topics(
     /** Sets and removes settings. With {@code validateOnly}, returns the topic as it would be. */
     public Topic alter(
             Caller caller, String name, Map<String, String> wanted, List<String> reset, boolean validateOnly) {
-        Change change = new Change(name, new TopicChanges.Settings(wanted, Set.copyOf(reset), Map.of(), Set.of()));
+        SettingsChange change =
+                new SettingsChange(name, new TopicChanges.Settings(wanted, Set.copyOf(reset), Map.of(), Set.of()));
         return alterAll(caller, List.of(change), validateOnly, nanos.getAsLong())
                 .get(0)
                 .get();
@@ -393,7 +360,16 @@ public record Topics(
 
     /** As {@link #alter}, for many topics, and also for settings of another protocol. */
     public List<ItemResult<Topic>> alterAll(
-            Caller caller, List<Change> changes, boolean validateOnly, long deadlineNanos) {
+            Caller caller, List<SettingsChange> changes, boolean validateOnly, long deadlineNanos) {
+        return audited(
+                changes,
+                one -> change(caller, Operation.ALTER_CONFIGS, one.name(), detail(caller, one)),
+                validateOnly,
+                allowed -> alterAllowed(caller, allowed, validateOnly, deadlineNanos));
+    }
+
+    private List<ItemResult<Topic>> alterAllowed(
+            Caller caller, List<SettingsChange> changes, boolean validateOnly, long deadlineNanos) {
         List<ItemResult<Alteration>> checked = ItemResult.each(changes, change -> checked(caller, change));
         if (validateOnly) {
             return then(checked, one -> {
@@ -407,8 +383,7 @@ public record Topics(
         return inBatches(checked, deadlineNanos, some -> then(entries().alter(some), one -> current(one.topic())));
     }
 
-    private Alteration checked(Caller caller, Change change) {
-        caller.requireTopic(Operation.ALTER_CONFIGS, change.name());
+    private Alteration checked(Caller caller, SettingsChange change) {
         Topic topic = partitions.topic(Caller.BROKER.in(caller.namespace()), change.name());
         TopicChanges.Settings wanted = change.settings();
         Map<String, String> set = checkedConfig(topic.resource(), wanted.set());
@@ -434,10 +409,18 @@ public record Topics(
     /** As {@link #addPartitions}, for many different topics. */
     public List<ItemResult<Topic>> addAllPartitions(
             Caller caller, List<Increase> increases, boolean validateOnly, long deadlineNanos) {
+        return audited(
+                increases,
+                increase -> change(caller, Operation.ALTER, increase.name(), "partitions=" + increase.count()),
+                validateOnly,
+                allowed -> addAllowed(caller, allowed, validateOnly, deadlineNanos));
+    }
+
+    private List<ItemResult<Topic>> addAllowed(
+            Caller caller, List<Increase> increases, boolean validateOnly, long deadlineNanos) {
         AtomicLong planned = new AtomicLong(metadata.image().topics().partitions());
         Map<Integer, Integer> epochBases = epochBases();
         List<ItemResult<Growth>> checked = ItemResult.each(increases, increase -> {
-            caller.requireTopic(Operation.ALTER, increase.name());
             Topic topic = partitions.topic(caller, increase.name());
             Formats.require(Formats.SECOND, metadata.image(), "Adding partitions");
             int more = increase.count() - topic.partitions().size();
@@ -496,6 +479,44 @@ public record Topics(
             }
         }
         return unfinished;
+    }
+
+    /** Checks the caller's right to a change. */
+    private static Change change(Caller caller, Operation operation, String topic, String detail) {
+        return caller.change(operation, Resource.topic(topic)).with(Ascii.truncate(detail, MAX_AUDIT_DETAIL, "…"));
+    }
+
+    private String detail(Caller caller, SettingsChange wanted) {
+        TopicChanges.Settings change = wanted.settings();
+        SortedMap<String, String> set = new TreeMap<>(change.set());
+        set.putAll(change.foreign());
+        Set<String> reset = new TreeSet<>(change.reset());
+        Topic topic = metadata.image().topic(caller.qualify(wanted.name()));
+        if (topic != null) {
+            // A foreign value is reset whenever its equivalent is set, also if there is none.
+            reset.addAll(Sets.intersection(
+                    change.foreignReset(), topic.foreignConfig().keySet()));
+        }
+        return "set " + set + ", reset " + reset;
+    }
+
+    /** Runs a change for the items that the caller has the right to, and writes each result to the audit log. */
+    private static <A> List<ItemResult<Topic>> audited(
+            List<A> items,
+            Function<A, Change> right,
+            boolean validateOnly,
+            Function<List<A>, List<ItemResult<Topic>>> work) {
+        return ItemResult.together(ItemResult.each(items, item -> Map.entry(item, right.apply(item))), allowed -> {
+            List<ItemResult<Topic>> results = work.apply(Lists.transform(allowed, Map.Entry::getKey));
+            return validateOnly
+                    ? results
+                    : Streams.zip(
+                                    allowed.stream(),
+                                    results.stream(),
+                                    (one, result) -> ItemResult.attempt(
+                                            () -> one.getValue().get(result::get)))
+                            .toList();
+        });
     }
 
     private TopicEntries entries() {
