@@ -69,6 +69,7 @@ public final class ForkedBroker implements AutoCloseable {
         private String heap = "512m";
         private List<String> brokerOptions = List.of();
         private Map<String, String> environment = Map.of();
+        private int port;
 
         private Builder(Path directory) {
             this.directory = directory;
@@ -97,8 +98,14 @@ public final class ForkedBroker implements AutoCloseable {
             return this;
         }
 
+        /** The gRPC port, for a broker in a network of its own. Otherwise it takes a free one. */
+        public Builder port(int number) {
+            port = number;
+            return this;
+        }
+
         public ForkedBroker start() {
-            return new ForkedBroker(directory, wrapper, heap, brokerOptions, environment, 0);
+            return new ForkedBroker(directory, wrapper, heap, brokerOptions, environment, port);
         }
     }
 
