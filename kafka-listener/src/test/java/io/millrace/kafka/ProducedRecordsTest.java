@@ -55,10 +55,12 @@ class ProducedRecordsTest {
             admin.createTopics(Stream.concat(
                                     Stream.of("malformed", "times", "order", "large")
                                             .map(ProducedRecordsTest::topic),
-                                    Stream.of(topic("recent")
-                                            .configs(Map.of(
-                                                    "message.timestamp.before.max.ms", "600000",
-                                                    "message.timestamp.after.max.ms", "600000"))))
+                                    Stream.of(
+                                            topic("tiny").configs(Map.of("max.message.bytes", "200")),
+                                            topic("recent")
+                                                    .configs(Map.of(
+                                                            "message.timestamp.before.max.ms", "600000",
+                                                            "message.timestamp.after.max.ms", "600000"))))
                             .toList())
                     .all()
                     .get();
@@ -122,6 +124,8 @@ class ProducedRecordsTest {
     @Test
     void aBatchAboveTheLimitIsRefusedAlone() throws IOException {
         assertThat(errors("large", batch(Compression.NONE, 20 << 20, 1), batch(Compression.NONE, 1, 1)))
+                .containsExactly(Errors.MESSAGE_TOO_LARGE, Errors.NONE);
+        assertThat(errors("tiny", batch(Compression.NONE, 200, 1), batch(Compression.NONE, 1, 1)))
                 .containsExactly(Errors.MESSAGE_TOO_LARGE, Errors.NONE);
     }
 

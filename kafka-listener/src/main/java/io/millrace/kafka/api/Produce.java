@@ -15,6 +15,7 @@ import io.millrace.kafka.api.call.DisconnectException;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
+import io.millrace.kafka.settings.TopicSettings;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.record.InvalidBatchException;
@@ -132,6 +133,14 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                         failed(data.index(), KafkaError.UNSUPPORTED_COMPRESSION_TYPE, null));
             }
             Place place = core.core().partitions().placeToWrite(call.caller(), id, name, data.index());
+            int maxBytes = TopicSettings.maxMessageBytes(place.topic());
+            if (batch.remaining() > maxBytes) {
+                return CompletableFuture.completedFuture(failed(
+                        data.index(),
+                        KafkaError.MESSAGE_TOO_LARGE,
+                        "The batch has " + batch.remaining() + " bytes; the topic allows " + maxBytes
+                                + " (max.message.bytes). Send smaller batches, or raise the topic's limit."));
+            }
             return core.core()
                     .appends()
                     .append(
