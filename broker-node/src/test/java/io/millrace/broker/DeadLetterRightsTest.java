@@ -1,5 +1,6 @@
 package io.millrace.broker;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.v1.AccessOperation;
@@ -10,6 +11,7 @@ import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.QueueServiceGrpc.QueueServiceBlockingStub;
 import io.millrace.v1.QueueSettings;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,7 +28,7 @@ final class DeadLetterRightsTest {
 
     @Test
     void anOperatorWhoMayNotReadAQueueCannotMoveItsMessages(@TempDir Path directory) throws IOException {
-        try (SecuredBroker broker = new SecuredBroker(directory)) {
+        try (SecuredBroker broker = new SecuredBroker(directory, "audit.file=audit.log")) {
             QueueServiceBlockingStub queues = QueueServiceGrpc.newBlockingStub(broker.channel);
             QueueServiceBlockingStub admin = SecuredBroker.with(broker.adminToken(), queues);
             for (String name : List.of("payments", "copies")) {
@@ -59,6 +61,13 @@ final class DeadLetterRightsTest {
 
             broker.allow("ops", AccessOperation.ACCESS_READ, AccessResourceKind.ACCESS_QUEUE, "payments");
             alter(operator, QueueSettings.newBuilder().setTtlMillis(1));
+
+            assertThat(Files.readAllLines(directory.resolve("audit.log")))
+                    .filteredOn(line -> line.contains("\"ops\"")
+                            && line.contains("ALTER")
+                            && line.contains("deadLetterTopic=copies"))
+                    .extracting(line -> line.contains("\"allowed\""))
+                    .containsExactly(false, false, false, false, true, true);
         }
     }
 }

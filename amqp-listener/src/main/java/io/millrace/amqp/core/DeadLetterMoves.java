@@ -269,11 +269,16 @@ final class DeadLetterMoves {
             return null;
         }
         Map<String, @Nullable Object> headers = read.headers();
-        List<AmqpQueue> targets =
-                exchanges.of(queue.topic().namespace()).route(exchange, new RoutedMessage(keys, headers)).stream()
-                        .filter(target -> reason == Reason.REJECTED || !Deaths.isCycle(headers, target.name()))
-                        .toList();
-        return new Letter(letter, read, targets);
+        try {
+            List<AmqpQueue> targets =
+                    exchanges.of(queue.topic().namespace()).route(exchange, new RoutedMessage(keys, headers)).stream()
+                            .filter(target -> reason == Reason.REJECTED || !Deaths.isCycle(headers, target.name()))
+                            .toList();
+            return new Letter(letter, read, targets);
+        } catch (AmqpException e) {
+            LOG.debug("A dead message of queue {} cannot be routed", queue.name(), e);
+            return new Letter(letter, read, List.of());
+        }
     }
 
     private static Reason reason(AmqpQueue queue, QueueRecord state) {

@@ -1,8 +1,6 @@
 package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.access.Operation;
-import io.millrace.broker.access.Resource;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
@@ -44,18 +42,28 @@ public record DeadMessages(QueueAdmin admin) {
     /** Returns dead messages to the queue, to be delivered again at their offsets. */
     public Done redrive(
             Caller caller, String queue, Selection which, boolean forgetFailures, boolean dryRun, long deadlineNanos) {
-        return each(
+        return QueueAdmin.order(
                 caller,
                 queue,
-                which,
-                offsets -> new QueueChange.Redrive(offsets, forgetFailures),
+                "redrive",
                 dryRun,
-                deadlineNanos);
+                () -> each(
+                        caller,
+                        queue,
+                        which,
+                        offsets -> new QueueChange.Redrive(offsets, forgetFailures),
+                        dryRun,
+                        deadlineNanos));
     }
 
     /** Removes dead messages from the queue. Their records stay in the topic. */
     public Done forget(Caller caller, String queue, Selection which, boolean dryRun, long deadlineNanos) {
-        return each(caller, queue, which, QueueChange.Forget::new, dryRun, deadlineNanos);
+        return QueueAdmin.order(
+                caller,
+                queue,
+                "purge dead messages",
+                dryRun,
+                () -> each(caller, queue, which, QueueChange.Forget::new, dryRun, deadlineNanos));
     }
 
     private Done each(
@@ -65,7 +73,6 @@ public record DeadMessages(QueueAdmin admin) {
             Function<List<Long>, QueueChange> change,
             boolean dryRun,
             long deadlineNanos) {
-        caller.require(Operation.ALTER, Resource.queue(queue));
         Named known = admin.get(caller, queue);
         long done = 0;
         for (int number : QueueAdmin.numbers(known, which.partition())) {

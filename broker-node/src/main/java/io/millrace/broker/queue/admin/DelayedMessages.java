@@ -33,12 +33,16 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
     /** Delivers a message after a delay from now, in place of its time. Faults: INVALID_REQUEST if it is too late. */
     public void postpone(
             Caller caller, String queue, int partition, long offset, long delayMillis, long deadlineNanos) {
-        change(caller, queue, partition, offset, delayMillis, false, deadlineNanos);
+        caller.change(Operation.ALTER, Resource.queue(queue))
+                .with("postpone " + partition + "/" + offset + " by " + delayMillis + " ms")
+                .run(() -> change(caller, queue, partition, offset, delayMillis, false, deadlineNanos));
     }
 
     /** Cancels the delivery of a message. Faults: INVALID_REQUEST if it is too late. */
     public void cancel(Caller caller, String queue, int partition, long offset, long deadlineNanos) {
-        change(caller, queue, partition, offset, 0, true, deadlineNanos);
+        caller.change(Operation.ALTER, Resource.queue(queue))
+                .with("cancel " + partition + "/" + offset)
+                .run(() -> change(caller, queue, partition, offset, 0, true, deadlineNanos));
     }
 
     private void change(
@@ -49,7 +53,6 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
             long delayMillis,
             boolean isCancelled,
             long deadlineNanos) {
-        caller.require(Operation.ALTER, Resource.queue(queue));
         Named known = admin.get(caller, queue);
         Shard shard = admin.replica(known, partition);
         PartitionId id = new PartitionId(known.topic().id(), partition);

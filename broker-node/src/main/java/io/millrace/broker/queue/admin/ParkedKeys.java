@@ -46,7 +46,12 @@ public record ParkedKeys(QueueAdmin admin) {
 
     /** Parks a key; false: it was parked before. */
     public boolean park(Caller caller, String queue, ByteString key, String reason, long deadlineNanos) {
-        caller.require(Operation.ALTER, Resource.queue(queue));
+        return caller.change(Operation.ALTER, Resource.queue(queue))
+                .with("park a key")
+                .get(() -> add(caller, queue, key, reason, deadlineNanos));
+    }
+
+    private boolean add(Caller caller, String queue, ByteString key, String reason, long deadlineNanos) {
         if (key.size() > LONGEST_KEY || reason.length() > LONGEST_REASON) {
             throw refused(queue, "A key to park has at most 4,096 bytes, a reason 1,000 characters.");
         }
@@ -59,8 +64,9 @@ public record ParkedKeys(QueueAdmin admin) {
 
     /** Resumes the delivery of a key; false: it was not parked. */
     public boolean unpark(Caller caller, String queue, ByteString key, long deadlineNanos) {
-        caller.require(Operation.ALTER, Resource.queue(queue));
-        return set(admin.get(caller, queue), key, null, deadlineNanos);
+        return caller.change(Operation.ALTER, Resource.queue(queue))
+                .with("unpark a key")
+                .get(() -> set(admin.get(caller, queue), key, null, deadlineNanos));
     }
 
     private boolean set(Named known, ByteString key, @Nullable ParkedKey parked, long deadlineNanos) {

@@ -1,6 +1,7 @@
 package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.Formats;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +74,20 @@ public record QueueAdmin(
 
     public Named create(
             Caller caller, String name, String topicName, boolean fromStart, Settings settings, long deadlineNanos) {
+        return creation(caller, name, topicName, settings)
+                .get(() -> add(caller, name, topicName, fromStart, settings, deadlineNanos));
+    }
+
+    /** Checks the rights for a new queue. */
+    Change creation(Caller caller, String name, String topicName, Settings settings) {
+        Change change = caller.change(Operation.CREATE, Resource.queue(name));
+        caller.requireTopic(Operation.READ, topicName);
+        requireTarget(caller, settings);
+        return change.with("topic " + topicName + ", " + settings);
+    }
+
+    /** Creates a queue whose {@link #creation} is allowed. */
+    Named add(Caller caller, String name, String topicName, boolean fromStart, Settings settings, long deadlineNanos) {
         checkNew(caller, name, topicName, settings);
         Topic topic = partitions.topic(caller, topicName);
         QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings);
@@ -80,10 +96,8 @@ public record QueueAdmin(
         return get(Caller.BROKER.in(caller.namespace()), name);
     }
 
-    /** Checks the rights, the name and the settings for a new queue. */
+    /** Checks the name and the settings for a new queue. */
     void checkNew(Caller caller, String name, String topicName, Settings settings) {
-        caller.require(Operation.CREATE, Resource.queue(name));
-        caller.requireTopic(Operation.READ, topicName);
         throwIf(TopicName.queueFault(name));
         if (!TopicName.isOldQueueName(name)) {
             Formats.require(
@@ -141,8 +155,14 @@ public record QueueAdmin(
     }
 
     public Named alter(Caller caller, String name, Settings settings) {
-        caller.require(Operation.ALTER, Resource.queue(name));
+        return caller.change(Operation.ALTER, Resource.queue(name))
+                .with(settings.toString())
+                .get(() -> setSettings(caller, name, settings));
+    }
+
+    private Named setSettings(Caller caller, String name, Settings settings) {
         Named known = get(caller, name);
+        requireTarget(caller, settings);
         throwIf(fault(name, settings));
         checkDeadLetters(caller, known.topic().name(), name, settings);
         if (movesOtherRecords(known.queue().settings(), settings)) {
@@ -167,6 +187,12 @@ public record QueueAdmin(
                         || after.maxFailures() != before.maxFailures());
     }
 
+    private static void requireTarget(Caller caller, Settings settings) {
+        if (!settings.deadLetterTopic().isEmpty()) {
+            caller.requireTopic(Operation.WRITE, settings.deadLetterTopic());
+        }
+    }
+
     private void checkDeadLetters(Caller caller, String topic, String queue, Settings settings) {
         if (settings.deadLetterTopic().equals(topic)) {
             throw invalid(
@@ -176,7 +202,6 @@ public record QueueAdmin(
                     .asException();
         }
         if (!settings.deadLetterTopic().isEmpty()) {
-            caller.requireTopic(Operation.WRITE, settings.deadLetterTopic());
             var unused = partitions.topic(caller, settings.deadLetterTopic());
         }
     }
@@ -209,8 +234,11 @@ public record QueueAdmin(
 
     /** @param force deletes the queue even if it has dead messages */
     public void delete(Caller caller, String name, boolean force, long deadlineNanos) {
-        caller.require(Operation.DELETE, Resource.queue(name));
-        Named known = get(caller, name);
+        caller.change(Operation.DELETE, Resource.queue(name))
+                .run(() -> delete(get(caller, name), force, deadlineNanos));
+    }
+
+    private void delete(Named known, boolean force, long deadlineNanos) {
         if (!force) {
             requireNoDead(known);
         }
@@ -314,6 +342,17 @@ public record QueueAdmin(
                 .queues()
                 .countSettled(id, known.queue().id(), from, standing.logEnd());
         return Math.max(0, standing.logEnd() - from - settled + mark.counts().returned());
+    }
+
+    /** Runs an operator's order, which needs ALTER. The audit log gets its result, unless it is a dry run. */
+    static <T> T order(Caller caller, String queue, String detail, boolean dryRun, Supplier<T> work) {
+        if (dryRun) {
+            caller.check(Operation.ALTER, Resource.queue(queue));
+            return work.get();
+        }
+        return caller.change(Operation.ALTER, Resource.queue(queue))
+                .with(detail)
+                .get(work);
     }
 
     /** Returns the given partition, or all partitions if it is -1. */

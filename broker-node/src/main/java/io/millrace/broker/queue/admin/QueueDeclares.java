@@ -1,6 +1,7 @@
 package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
@@ -34,7 +35,15 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
      */
     public CompletableFuture<Named> declare(
             Caller caller, Topics.Request wanted, String name, Settings settings, long deadlineNanos) {
-        caller.requireTopic(Operation.CREATE, wanted.name());
+        Change ofTopic = caller.change(Operation.CREATE, Resource.topic(wanted.name()));
+        Change ofQueue = admin.creation(caller, name, wanted.name(), settings);
+        // A step of its own reports the topic.
+        return (isOneCommand() ? ofTopic.and(ofQueue) : ofQueue)
+                .start(() -> create(caller, wanted, name, settings, deadlineNanos));
+    }
+
+    private CompletableFuture<Named> create(
+            Caller caller, Topics.Request wanted, String name, Settings settings, long deadlineNanos) {
         admin.checkNew(caller, name, wanted.name(), settings);
         if (!isOneCommand()) {
             return CompletableFuture.supplyAsync(
@@ -69,7 +78,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
         }
         topics.create(caller, topic, false, deadlineNanos);
         try {
-            return admin.create(caller, name, topic.name(), true, settings, deadlineNanos);
+            return admin.add(caller, name, topic.name(), true, settings, deadlineNanos);
         } catch (FaultException e) {
             topics.delete(Caller.BROKER.in(caller.namespace()), topic.name(), deadlineNanos);
             throw e;
@@ -83,9 +92,14 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
      * @param force deletes the queue even if it has dead messages
      */
     public CompletableFuture<?> drop(Caller caller, Named known, boolean force, long deadlineNanos) {
+        return caller.change(Operation.DELETE, Resource.queue(known.queue().name()))
+                .and(caller.change(
+                        Operation.DELETE, Resource.topic(known.topic().name())))
+                .start(() -> delete(caller, known, force, deadlineNanos).thenApply(done -> true));
+    }
+
+    private CompletableFuture<?> delete(Caller caller, Named known, boolean force, long deadlineNanos) {
         Topic topic = known.topic();
-        caller.require(Operation.DELETE, Resource.queue(known.queue().name()));
-        caller.requireTopic(Operation.DELETE, topic.name());
         if (!force) {
             admin.requireNoDead(known);
         }

@@ -1,8 +1,6 @@
 package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.access.Operation;
-import io.millrace.broker.access.Resource;
 import io.millrace.broker.fetch.Fetches.StartPoint;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.replication.PartitionStatus;
@@ -34,7 +32,16 @@ public record QueueHistory(QueueAdmin admin) {
      */
     public List<Rewound> rewind(
             Caller caller, String queue, int partition, StartPoint to, boolean dryRun, long deadlineNanos) {
-        caller.require(Operation.ALTER, Resource.queue(queue));
+        return QueueAdmin.order(
+                caller,
+                queue,
+                "rewind to " + to,
+                dryRun,
+                () -> rewindEach(caller, queue, partition, to, dryRun, deadlineNanos));
+    }
+
+    private List<Rewound> rewindEach(
+            Caller caller, String queue, int partition, StartPoint to, boolean dryRun, long deadlineNanos) {
         Named known = admin.get(caller, queue);
         List<Rewound> all = new ArrayList<>();
         for (int number : QueueAdmin.numbers(known, partition)) {
@@ -62,7 +69,16 @@ public record QueueHistory(QueueAdmin admin) {
      */
     public long purge(
             Caller caller, String queue, int partition, StartPoint before, boolean dryRun, long deadlineNanos) {
-        caller.require(Operation.ALTER, Resource.queue(queue));
+        return QueueAdmin.order(
+                caller,
+                queue,
+                "purge before " + before,
+                dryRun,
+                () -> purgeEach(caller, queue, partition, before, dryRun, deadlineNanos));
+    }
+
+    private long purgeEach(
+            Caller caller, String queue, int partition, StartPoint before, boolean dryRun, long deadlineNanos) {
         Named known = admin.get(caller, queue);
         long purged = 0;
         for (int number : QueueAdmin.numbers(known, partition)) {

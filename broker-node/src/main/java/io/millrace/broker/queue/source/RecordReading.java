@@ -36,6 +36,9 @@ final class RecordReading {
     /** The size of the loaded records at which the read ends, unless their batch is larger. */
     private static final int RECORDS_BYTES = 1_280 << 10;
 
+    /** The number of unreadable offsets at which the read ends. A damaged batch may claim billions. */
+    private static final int MAX_UNREADABLE = 10_000;
+
     final List<LogRecord> records = new ArrayList<>();
     final List<Range> holes = new ArrayList<>();
     final List<Long> unreadable = new ArrayList<>();
@@ -180,11 +183,13 @@ final class RecordReading {
     }
 
     private void markUnreadable(long to) {
-        for (; next < to; next++) {
+        long end = Math.min(to, next + MAX_UNREADABLE);
+        for (; next < end; next++) {
             if (isWanted.test(next)) {
                 unreadable.add(next);
             }
         }
+        isFull = next < to || unreadable.size() >= MAX_UNREADABLE;
     }
 
     /** Continues after deleted or damaged records, or throws any other fault. */
