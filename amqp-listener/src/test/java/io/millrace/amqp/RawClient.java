@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 
 /** A client with one open channel. It reads its socket and sends heartbeats only when the test says so. */
 final class RawClient implements AutoCloseable {
@@ -46,6 +47,34 @@ final class RawClient implements AutoCloseable {
 
     void send(Method method) throws IOException {
         send(1, method);
+    }
+
+    void open(int channel) throws IOException {
+        send(channel, new AMQP.Channel.Open.Builder().build());
+    }
+
+    /** Begins a mandatory message, whose body follows by {@link #body}. */
+    void begin(int channel, String queue, int bodyBytes) throws IOException {
+        send(
+                channel,
+                new AMQP.Basic.Publish.Builder()
+                        .routingKey(queue)
+                        .mandatory(true)
+                        .build());
+        new AMQP.BasicProperties().toFrame(channel, bodyBytes).writeTo(out);
+    }
+
+    void body(int channel, int bytes) throws IOException {
+        byte[] part = new byte[Math.min(bytes, 100_000)];
+        for (int left = bytes; left > 0; left -= part.length) {
+            Frame.fromBodyFragment(channel, ByteBuffer.wrap(part), 0, Math.min(left, part.length))
+                    .writeTo(out);
+        }
+    }
+
+    void publish(String queue, int bodyBytes) throws IOException {
+        begin(1, queue, bodyBytes);
+        body(1, bodyBytes);
     }
 
     void heartbeat() throws IOException {

@@ -250,6 +250,30 @@ final class CodecTest {
     }
 
     @Test
+    void aContentIsTheSameWhateverPiecesItIsWrittenAndReadIn() {
+        byte[] body = new byte[100];
+        new Random(1).nextBytes(body);
+        for (int piece = 1; piece < 60; piece++) {
+            FrameWriter writer = FrameWriter.content(1, ServerMethod.ack(1, false), Properties.none(), body, 33);
+            FrameReader reader = new FrameReader(33);
+            ByteBuf received = Unpooled.buffer();
+            ByteBuf parts = Unpooled.buffer();
+            while (writer.remaining() > 0) {
+                ByteBuf chunk = Unpooled.buffer(piece, piece);
+                writer.writeTo(chunk);
+                received.writeBytes(chunk);
+                for (Frame frame = reader.next(received); frame != null; frame = reader.next(received)) {
+                    if (frame instanceof Frame.OfBody part) {
+                        parts.writeBytes(part.bytes());
+                    }
+                }
+                assertThat(parts.readableBytes() == body.length).isEqualTo(writer.remaining() == 0);
+            }
+            assertThat(ByteBufUtil.getBytes(parts)).isEqualTo(body);
+        }
+    }
+
+    @Test
     void frameLimits() {
         FrameReader frames = new FrameReader(4_096);
         ByteBuf large = hex("03 0001 00001001"); // 4,097 bytes: 8 more than agreed are accepted
