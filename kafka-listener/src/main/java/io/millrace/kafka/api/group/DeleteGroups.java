@@ -5,12 +5,12 @@ import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.KafkaError;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
-import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 
 /** Deletes groups without members, with their positions. A name that is repeated has one result. */
 record DeleteGroups(KafkaCore core) implements Api.Handler<DeleteGroupsRequestData> {
@@ -20,7 +20,11 @@ record DeleteGroups(KafkaCore core) implements Api.Handler<DeleteGroupsRequestDa
         return KafkaCore.run(core.calls(), () -> {
             List<String> names = request.groupsNames().stream().distinct().toList();
             DeleteGroupsResponseData response = new DeleteGroupsResponseData();
-            Parallel.each(names, name -> new Result().setGroupId(name).setErrorCode(delete(call, name, deadline)))
+            Parallel.each(
+                            names,
+                            name -> ResponseItems.deletedGroup()
+                                    .setGroupId(name)
+                                    .setErrorCode(delete(call, name, deadline)))
                     .forEach(one -> response.results().add(one.get()));
             return response;
         });
@@ -35,19 +39,6 @@ record DeleteGroups(KafkaCore core) implements Api.Handler<DeleteGroupsRequestDa
             return KafkaError.NONE;
         } catch (FaultException e) {
             return GroupFaults.isUnknown(e.fault(), name) ? KafkaError.GROUP_ID_NOT_FOUND : GroupFaults.code(e);
-        }
-    }
-
-    /** Kafka's collection needs quadratic time for names with equal hash codes, which a client can choose. */
-    private static final class Result extends DeletableGroupResult {
-        @Override
-        public boolean equals(Object other) {
-            return this == other;
-        }
-
-        @Override
-        public int hashCode() {
-            return System.identityHashCode(this);
         }
     }
 }

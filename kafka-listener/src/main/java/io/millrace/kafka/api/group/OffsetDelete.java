@@ -9,6 +9,7 @@ import io.millrace.error.Fault;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.Coordinator;
 import io.millrace.replication.state.PartitionId;
@@ -62,9 +63,11 @@ record OffsetDelete(KafkaCore core, Coordinator groups) implements Api.Handler<O
         wanted.forEach((name, numbers) -> {
             boolean mayRead = call.caller().mayOrReport(Operation.READ, Resource.topic(name));
             Topic topic = core.topic(call, name);
-            OffsetDeleteResponseTopic answer = new TopicResult().setName(name);
+            OffsetDeleteResponseTopic answer =
+                    ResponseItems.deletedOffsetsTopic().setName(name);
             for (int number : numbers) {
-                OffsetDeleteResponsePartition result = new PartitionResult().setPartitionIndex(number);
+                OffsetDeleteResponsePartition result =
+                        ResponseItems.deletedOffsetsPartition().setPartitionIndex(number);
                 answer.partitions().add(result);
                 if (!mayRead) {
                     result.setErrorCode(KafkaError.TOPIC_AUTHORIZATION_FAILED);
@@ -82,31 +85,5 @@ record OffsetDelete(KafkaCore core, Coordinator groups) implements Api.Handler<O
         });
         core.core().groups().classic().drop(view.group(), dropped, core.deadline(0));
         return response;
-    }
-
-    /** Kafka's collections need quadratic time for keys with equal hash codes, which a client can choose. */
-    private static final class TopicResult extends OffsetDeleteResponseTopic {
-        @Override
-        public boolean equals(Object other) {
-            return this == other;
-        }
-
-        @Override
-        public int hashCode() {
-            return System.identityHashCode(this);
-        }
-    }
-
-    /** See {@link TopicResult}. */
-    private static final class PartitionResult extends OffsetDeleteResponsePartition {
-        @Override
-        public boolean equals(Object other) {
-            return this == other;
-        }
-
-        @Override
-        public int hashCode() {
-            return System.identityHashCode(this);
-        }
     }
 }
