@@ -8,7 +8,6 @@ import io.millrace.broker.cluster.AtLeader;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.core.MemoryBudget;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.Leaders;
@@ -233,7 +232,6 @@ final class CoreParts {
                         new QueueDispatch(partitions, pools.queues(), loader, environment.time(), nanos),
                         new DeadLetters(queues, partitions, loader, plain, nanos),
                         loader),
-                new MemoryBudget(limits.bytesInFlight()),
                 admission,
                 verification(toShards, pools.checks()),
                 erasures(toShards),

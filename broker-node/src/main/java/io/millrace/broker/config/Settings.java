@@ -158,7 +158,7 @@ public final class Settings {
             64 * GIB,
             AUTO,
             "Maximum size of all requests and responses that the broker holds at a time. Beyond it, flow control"
-                    + " makes clients wait. auto: a fifth of the heap, at least 16MiB.");
+                    + " makes clients wait. The limits for incomplete requests, parsed requests and queues follow from it. auto: a fifth of the heap, at least 16MiB.");
     public static final Setting<Integer> MAX_CALLS = Setting.number(
             "limits.max-calls-per-connection",
             1,

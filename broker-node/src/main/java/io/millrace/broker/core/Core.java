@@ -31,7 +31,6 @@ public record Core(
         Fetches fetches,
         GroupCore groups,
         QueueCore queues,
-        MemoryBudget budget,
         Admission admission,
         Verification verification,
         Erasures erasures,

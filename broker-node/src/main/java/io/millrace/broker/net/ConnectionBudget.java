@@ -63,7 +63,7 @@ public final class ConnectionBudget {
         }
     }
 
-    static ConnectionBudget unlimited() {
+    private static ConnectionBudget unlimited() {
         return new ConnectionBudget(Integer.MAX_VALUE, () -> 0);
     }
 

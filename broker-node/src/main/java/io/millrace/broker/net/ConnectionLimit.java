@@ -2,9 +2,7 @@ package io.millrace.broker.net;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.socket.SocketChannel;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -48,21 +46,6 @@ public final class ConnectionLimit {
         this.nanos = nanos;
         this.warnedNanos = nanos.getAsLong() - WARN_NANOS;
         budget.add(this);
-    }
-
-    /** Creates the limit of a port that shares no budget. */
-    public ConnectionLimit(String port, int maximum, int maxPerAddress, LongSupplier nanos) {
-        this(port, maximum, maxPerAddress, ConnectionBudget.unlimited(), nanos);
-    }
-
-    /** Counts an accepted connection until it ends. Closes it and returns false if it is one too many. */
-    public boolean admit(SocketChannel connection) {
-        InetSocketAddress client = connection.remoteAddress(); // null: it is closed already
-        if (client == null || !add(connection, client.getAddress())) {
-            var unused = connection.close();
-            return false;
-        }
-        return true;
     }
 
     /** Counts a connection until it is closed; false: it is one too many. */

@@ -3,6 +3,7 @@ package io.millrace.broker.ops;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.millrace.broker.net.ConnectionBudget;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.BrokerTls;
@@ -50,7 +51,7 @@ final class OpsServerTest {
     }
 
     private static OpsServer start(InetSocketAddress address, Supplier<String> metrics, Readiness readiness) {
-        ConnectionLimit limit = new ConnectionLimit("HTTP", 1_000, 0, System::nanoTime);
+        ConnectionLimit limit = new ConnectionLimit("HTTP", 1_000, 0, ConnectionBudget.ofProcess(), System::nanoTime);
         return OpsServer.start(
                 address, limit, NO_LOGINS, metrics, readiness, new MetricsVisitors(List.of()), BrokerTls.NONE);
     }
@@ -109,7 +110,7 @@ final class OpsServerTest {
     void metricsAreNotReadUnderTheNameOfAWebPage() throws Exception {
         try (OpsServer server = OpsServer.start(
                 ANY,
-                new ConnectionLimit("HTTP", 10, 0, System::nanoTime),
+                new ConnectionLimit("HTTP", 10, 0, ConnectionBudget.ofProcess(), System::nanoTime),
                 NO_LOGINS,
                 () -> "a 1\n",
                 new Readiness(state::get),
@@ -131,7 +132,7 @@ final class OpsServerTest {
 
     @Test
     void connectionsHaveALimit() throws Exception {
-        ConnectionLimit limit = new ConnectionLimit("HTTP", 2, 0, System::nanoTime);
+        ConnectionLimit limit = new ConnectionLimit("HTTP", 2, 0, ConnectionBudget.ofProcess(), System::nanoTime);
         String probe = "GET /livez HTTP/1.1\r\nHost: here\r\n\r\n";
         try (OpsServer server = OpsServer.start(
                 ANY,

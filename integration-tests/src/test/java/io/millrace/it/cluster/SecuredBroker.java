@@ -46,6 +46,11 @@ public final class SecuredBroker implements AutoCloseable {
     }
 
     public SecuredBroker(Path directory) throws IOException {
+        this(directory, ForkedBroker.in(directory));
+    }
+
+    /** @param builder of a broker in the same directory */
+    public SecuredBroker(Path directory, ForkedBroker.Builder builder) throws IOException {
         this.directory = directory;
         run(List.of(
                 "cert",
@@ -57,8 +62,7 @@ public final class SecuredBroker implements AutoCloseable {
         Files.move(
                 certificates().resolve("1"),
                 Files.createDirectory(directory.resolve("data")).resolve("tls"));
-        broker = ForkedBroker.in(directory)
-                .with(
+        broker = builder.with(
                         "--set=security=on",
                         "--set=tls.client-authorities=tls/ca.pem",
                         "--set=kafka.port=0",
@@ -84,6 +88,10 @@ public final class SecuredBroker implements AutoCloseable {
 
     public String authorities() {
         return certificates().resolve("ca.pem").toString();
+    }
+
+    public ForkedBroker process() {
+        return broker;
     }
 
     public String bootstrap() {

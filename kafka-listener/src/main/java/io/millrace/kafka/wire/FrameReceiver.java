@@ -9,7 +9,6 @@ import io.millrace.broker.net.PartialRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -63,7 +62,12 @@ final class FrameReceiver implements AutoCloseable {
     /** Takes ownership of {@code bytes}. */
     void add(ByteBuf bytes) {
         if (received.isReadable()) {
-            received = ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, received, bytes);
+            // Netty's cumulators would keep the bytes that were read already.
+            ByteBuf joined = allocator.ioBuffer(received.readableBytes() + bytes.readableBytes());
+            joined.writeBytes(received).writeBytes(bytes);
+            bytes.release();
+            received.release();
+            received = joined;
         } else {
             received.release();
             received = bytes;
