@@ -94,7 +94,7 @@ final class FlowControlTest {
             assertThat(stalled).as("nobody else reads").noneMatch(one -> one.failure.isDone());
 
             stalled.stream().skip(1).forEach(FlowControlTest::askForAll);
-            await().atMost(PATIENCE).until(() -> stalled.stream().anyMatch(one -> one.failure.isDone()));
+            await().atMost(PATIENCE).until(() -> figure(broker, "millrace_inflight_disconnects_total") > 0);
 
             assertThat(ProduceFetchTest.fetchOne(broker, "big", 0, 3)
                             .getBatches()

@@ -693,8 +693,34 @@ final class ForwardingTest {
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"read\"}"))
                             .isZero());
-            assertThat(figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"append\"}"))
+            assertThat(figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"forward\"}"))
                     .isZero();
+        }
+    }
+
+    @Test
+    @FullStage
+    void brokersThatForwardToEachOtherDoNotWaitForEachOthersMemory() throws Exception {
+        try (TestCluster cluster = TestCluster.start(directory, 3, "limits.bytes-in-flight=8MiB")) {
+            Map<Integer, Integer> partitionOf = new TreeMap<>();
+            spread(cluster, "t").forEach((partition, leader) -> partitionOf.put(leader, partition));
+            List<TestCall<ProduceRequest, ProduceResponse>> writers = new ArrayList<>();
+            ByteBuffer batch = bigBatch(0);
+            int batches = 3;
+            for (int i = 0; i < 12; i++) {
+                int here = 1 + i % 2;
+                int partition = partitionOf.getOrDefault(3 - here, -1);
+                writers.add(produce(cluster.broker(here)));
+                for (int sent = 0; sent < batches; sent++) {
+                    writers.get(i).sendOnly(ProduceFetchTest.request("t", partition, batch.duplicate()));
+                }
+            }
+            for (TestCall<ProduceRequest, ProduceResponse> writer : writers) {
+                for (int answered = 0; answered < batches; answered++) {
+                    assertThat(writer.next().getResults(0).hasError()).isFalse();
+                }
+                writer.close();
+            }
         }
     }
 

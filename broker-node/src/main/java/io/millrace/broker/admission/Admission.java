@@ -50,8 +50,8 @@ public final class Admission {
     public Admission(long bytesInFlight, long queueBytes, Duration stallTime) {
         for (Lane lane : Lane.values()) {
             long limit = switch (lane) {
-                case RECEIVE, APPEND, READ -> bytesInFlight / 2;
-                case PARSED -> bytesInFlight / 4;
+                case RECEIVE, APPEND, FORWARD, READ -> bytesInFlight / 2;
+                case PARSED, FORWARD_RECEIVE -> bytesInFlight / 4;
                 case QUEUE_READ, SOCKET -> queueBytes / 2;
             };
             accounts.put(lane, new Account(Math.max(1, limit), stallTime));
@@ -100,7 +100,12 @@ public final class Admission {
      * @param disconnect as for {@link Grant#awaitClient}; it must cause the upload to be closed
      */
     public Upload receive(Caller caller, long announcedBytes, Consumer<String> disconnect) {
-        Grant grant = new Grant(account(Lane.RECEIVE), key(caller), Size.of(announcedBytes));
+        return receive(caller, Lane.RECEIVE, announcedBytes, disconnect);
+    }
+
+    /** Begins to receive a request in another lane. */
+    public Upload receive(Caller caller, Lane lane, long announcedBytes, Consumer<String> disconnect) {
+        Grant grant = new Grant(account(lane), key(caller), Size.of(announcedBytes));
         return new Upload(grant, announcedBytes, disconnect);
     }
 

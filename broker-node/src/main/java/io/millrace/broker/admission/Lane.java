@@ -11,6 +11,15 @@ public enum Lane {
     /** Complete requests, until they are answered. */
     APPEND,
 
+    /**
+     * As {@link #APPEND}, for requests that this broker may forward. They wait for the APPEND lane of another broker, so in
+     * one lane two brokers could wait for each other forever.
+     */
+    FORWARD,
+
+    /** As {@link #RECEIVE}, for those requests. A complete one keeps this memory while it waits for {@link #FORWARD}. */
+    FORWARD_RECEIVE,
+
     /** The parsed forms of requests with many elements. A request may wait for this while it holds {@link #APPEND}. */
     PARSED,
 

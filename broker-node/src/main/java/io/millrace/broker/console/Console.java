@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.PublicMethods;
 import io.millrace.broker.rpc.call.Callers;
+import io.millrace.broker.rpc.transport.FairExecutor;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.error.FaultException;
 import io.millrace.v1.AccessServiceGrpc;
@@ -50,6 +51,9 @@ public final class Console implements Consumer<HttpCall> {
     /** Selects the namespace of a call. */
     private static final String NAMESPACE = "Millrace-Namespace";
 
+    /** Maximum number of threads for large requests and responses. The others stay free for small ones. */
+    private static final int BULK_THREADS = 3;
+
     private final JsonCalls calls;
     private final BrokerChannels brokers;
     private final Executor executor;
@@ -69,8 +73,9 @@ public final class Console implements Consumer<HttpCall> {
         this.sessions = new Sessions(api.logins(), new SecureRandom());
         this.brokers = brokers;
         this.executor = executor;
-        this.requests = new JsonRequests(api.admission(), executor);
-        this.shared = new JsonCall.Shared(api.admission(), sessions, executor);
+        Executor bulk = new FairExecutor(executor, BULK_THREADS).newQueue();
+        this.requests = new JsonRequests(api.admission(), executor, bulk);
+        this.shared = new JsonCall.Shared(api.admission(), sessions, executor, bulk);
         this.consoleKey = api.consoleKey();
         this.hosts = List.copyOf(hosts);
     }

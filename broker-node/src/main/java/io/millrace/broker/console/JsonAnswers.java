@@ -1,7 +1,10 @@
 package io.millrace.broker.console;
 
+import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.util.JsonFormat;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.error.Fault;
@@ -14,6 +17,12 @@ import java.io.OutputStreamWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.util.ArrayDeque;
+import java.util.Base64;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.UnaryOperator;
 
 /** Prints responses and errors in protobuf's JSON mapping. */
 final class JsonAnswers {
@@ -21,6 +30,11 @@ final class JsonAnswers {
 
     private static final JsonFormat.Printer PRINTER =
             JsonFormat.printer().alwaysPrintFieldsWithNoPresence().omittingInsignificantWhitespace();
+
+    /** A multiple of three, so that the Base64 of the pieces can be joined. */
+    private static final int PIECE_BYTES = 48 << 10;
+
+    private static final SecureRandom RANDOM = new SecureRandom();
 
     private JsonAnswers() {}
 
@@ -33,6 +47,55 @@ final class JsonAnswers {
             throw new UncheckedIOException(e);
         }
         return bytes.toByteString();
+    }
+
+    /**
+     * Prints a message with large byte fields. The printer would make three copies of each, so it gets a placeholder, and
+     * the field is encoded piece by piece.
+     */
+    static ByteString printLarge(Message message) {
+        byte[] placeholder = new byte[18];
+        RANDOM.nextBytes(placeholder);
+        Queue<ByteString> removed = new ArrayDeque<>();
+        String json = print(withoutLargeBytes(message, ByteString.copyFrom(placeholder), removed))
+                .toStringUtf8();
+        ByteString whole = ByteString.EMPTY;
+        for (String part :
+                Splitter.on(Base64.getEncoder().encodeToString(placeholder)).split(json)) {
+            whole = whole.concat(ByteString.copyFromUtf8(part));
+            ByteString field = removed.isEmpty() ? ByteString.EMPTY : removed.remove();
+            for (int from = 0; from < field.size(); from += PIECE_BYTES) {
+                byte[] piece = field.substring(from, Math.min(field.size(), from + PIECE_BYTES))
+                        .toByteArray();
+                whole = whole.concat(
+                        UnsafeByteOperations.unsafeWrap(Base64.getEncoder().encode(piece)));
+            }
+        }
+        return whole;
+    }
+
+    /** Visits the fields in the order of their numbers, as the printer does. */
+    private static Message withoutLargeBytes(Message message, ByteString placeholder, Queue<ByteString> removed) {
+        Message.Builder copy = message.toBuilder();
+        UnaryOperator<Object> replace = value -> {
+            if (value instanceof ByteString bytes && bytes.size() > PIECE_BYTES) {
+                removed.add(bytes);
+                return placeholder;
+            }
+            return value instanceof Message inner && inner.getSerializedSize() > PIECE_BYTES
+                    ? withoutLargeBytes(inner, placeholder, removed)
+                    : value;
+        };
+        message.getAllFields().forEach((field, value) -> {
+            if (!field.isMapField()) {
+                copy.setField(
+                        field,
+                        value instanceof List<?> list
+                                ? list.stream().map(replace).toList()
+                                : replace.apply(value));
+            }
+        });
+        return copy.build();
     }
 
     static ByteString printError(ErrorDetail error) {

@@ -3,6 +3,7 @@ package io.millrace.broker.console;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -44,8 +45,10 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
     private static final long SECONDS = 30;
     private static final ByteString NEWLINE = ByteString.copyFromUtf8("\n");
 
-    /** A response exists as bytes, and in Base64 as a string, its builder and the output. */
-    private static final int COPIES = 6;
+    /** A response exists as bytes and in Base64. */
+    private static final int COPIES = 3;
+
+    private static final int LARGE_BYTES = 1 << 20;
 
     private final HttpCall exchange;
     private final JsonCalls.Method method;
@@ -61,8 +64,8 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
 
     private volatile boolean isBegun;
 
-    /** What all calls use. */
-    record Shared(Admission admission, Sessions sessions, Executor executor) {}
+    /** @param bulk prints large responses */
+    record Shared(Admission admission, Sessions sessions, Executor executor, Executor bulk) {}
 
     JsonCall(HttpCall exchange, JsonCalls.Method method, Caller caller, Channel broker, Shared shared) {
         this.exchange = exchange;
@@ -116,10 +119,11 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
         }
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         // Not READ: the broker holds such a grant for the next response, until this call takes it.
-        long bytes = response.length <= Admission.SMALL_BYTES / 2 ? response.length : (long) COPIES * response.length;
+        boolean isSmall = response.length <= Admission.SMALL_BYTES / 2;
+        long bytes = isSmall ? response.length : (long) COPIES * response.length;
         shared.admission().admit(caller, Lane.SOCKET, bytes, shared.executor(), granted::complete);
         return granted.thenCompose(grant -> CompletableFuture.completedFuture(response)
-                .thenCompose(same -> write(same, grant))
+                .thenComposeAsync(same -> write(same, grant), isSmall ? Runnable::run : shared.bulk())
                 .whenComplete((done, failure) -> grant.close()));
     }
 
@@ -143,7 +147,8 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
         CodedInputStream input = UnsafeByteOperations.unsafeWrap(response).newCodedInput();
         input.enableAliasing(true);
         try {
-            return JsonAnswers.print(method.response().getParserForType().parseFrom(input));
+            Message message = method.response().getParserForType().parseFrom(input);
+            return response.length > LARGE_BYTES ? JsonAnswers.printLarge(message) : JsonAnswers.print(message);
         } catch (InvalidProtocolBufferException e) {
             throw new UncheckedIOException(e);
         }

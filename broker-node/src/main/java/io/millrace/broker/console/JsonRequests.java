@@ -21,9 +21,10 @@ import java.util.concurrent.Executor;
  * Reads the JSON bodies of requests within their limits and their memory. No thread waits for a client or for a grant.
  * Thread safe.
  *
- * @param executor measures and parses
+ * @param executor measures and parses small bodies
+ * @param bulk does so for large ones
  */
-record JsonRequests(Admission admission, Executor executor) {
+record JsonRequests(Admission admission, Executor executor, Executor bulk) {
     /** The text exists as strings in the parser's tree, as fields, and in the binary format. */
     private static final int COPIES = 5;
 
@@ -42,17 +43,18 @@ record JsonRequests(Admission admission, Executor executor) {
                     invalid("Without a login a request has at most " + Admission.LOGIN_BYTES + " bytes."));
         }
         long limitBytes = lacksLogin ? Admission.LOGIN_BYTES : ParsedSize.limitBytes(admission);
+        Executor threads = call.isLarge() ? bulk : executor;
         return call.receive(admission, caller)
                 .thenCompose(body -> CompletableFuture.supplyAsync(
-                                () -> measure(prototype, body.text(), limitBytes), executor)
-                        .thenCompose(parsedBytes -> admit(caller, parsedBytes + (long) COPIES * body.size()))
+                                () -> measure(prototype, body.text(), limitBytes), threads)
+                        .thenCompose(parsedBytes -> admit(caller, parsedBytes + (long) COPIES * body.size(), threads))
                         .thenApply(grant -> encode(prototype, body, grant))
                         .whenComplete((request, failure) -> body.close()));
     }
 
-    private CompletableFuture<Grant> admit(Caller caller, long bytes) {
+    private CompletableFuture<Grant> admit(Caller caller, long bytes, Executor threads) {
         CompletableFuture<Grant> granted = new CompletableFuture<>();
-        admission.admit(caller, Lane.APPEND, bytes, executor, granted::complete);
+        admission.admit(caller, Lane.APPEND, bytes, threads, granted::complete);
         return granted;
     }
 

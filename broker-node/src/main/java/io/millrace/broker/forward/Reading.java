@@ -14,12 +14,12 @@ public interface Reading {
     Metadata.Key<String> RESPONSE_BYTES = Metadata.Key.of("millrace-response-bytes", Metadata.ASCII_STRING_MARSHALLER);
 
     /** The failure of a read whose first batch is larger than allowed. Nothing was read, and the reading has ended. */
-    final class TooLarge extends RuntimeException {
+    final class TooLargeException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         private final int neededBytes;
 
-        public TooLarge(int neededBytes) {
+        public TooLargeException(int neededBytes) {
             super(null, null, false, false);
             this.neededBytes = neededBytes;
         }
@@ -39,7 +39,7 @@ public interface Reading {
      * Reads the available records. Null: there are none yet, and the reading waits again; {@code onReadable} then runs
      * once more. The parts have the numbers of the request. The caller sets the request's id.
      *
-     * @param allowedBytes the memory for batches, at least {@link #remoteBytes}. The read may fail with {@link TooLarge}
+     * @param allowedBytes the memory for batches, at least {@link #remoteBytes}. The read may fail with {@link TooLargeException}
      */
     CompletableFuture<@Nullable FetchResponse> read(int allowedBytes);
 

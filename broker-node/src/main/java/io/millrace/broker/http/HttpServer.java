@@ -76,7 +76,7 @@ public final class HttpServer implements AutoCloseable {
                 new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
         ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
         ConnectionBuffers buffers = new ConnectionBuffers(
-                Runtime.getRuntime().maxMemory() / 8, 2 * Admission.SMALL_BYTES, patience, thread.ticker()::nanoTime);
+                Runtime.getRuntime().maxMemory() / 16, 2 * Admission.SMALL_BYTES, patience, thread.ticker()::nanoTime);
         HttpDecoderConfig decoding = new HttpDecoderConfig()
                 .setMaxInitialLineLength(MAX_LINE_BYTES)
                 .setMaxHeaderSize(MAX_HEADER_BYTES)

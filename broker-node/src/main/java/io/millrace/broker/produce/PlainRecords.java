@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Appends single records of clients without a batch encoder. It finds each record's partition in the same way as a
- * producer, builds batches, and waits until they are stored. Thread safe; blocks for up to the deadline.
+ * producer, builds batches, and waits until they are stored. Thread safe.
  */
 public final class PlainRecords {
     /** Maximum wait for the partition of a queue that was just created. */
@@ -78,7 +79,7 @@ public final class PlainRecords {
     private record Sent(PlainBatch batch, CompletableFuture<Appended> appended) {}
 
     /**
-     * Stores records, and returns their places in the same order. A fault of the whole topic is thrown.
+     * Stores records, and returns their places in the same order. Blocks for up to the deadline. A fault of the whole topic is thrown.
      *
      * @param numbered null: a retry of the request is stored again
      */
@@ -88,8 +89,37 @@ public final class PlainRecords {
             List<Plain> records,
             @Nullable NumberedRequest numbered,
             long deadlineNanos) {
+        return start(caller, topicName, records, numbered, deadlineNanos).results();
+    }
+
+    /**
+     * As {@link #publish}, but no thread waits until the records are stored.
+     *
+     * @param executor completes the future
+     */
+    public CompletableFuture<List<Placed>> publishLater(
+            Caller caller,
+            String topicName,
+            List<Plain> records,
+            @Nullable NumberedRequest numbered,
+            long deadlineNanos,
+            Executor executor) {
+        Call call = start(caller, topicName, records, numbered, deadlineNanos);
+        return CompletableFuture.allOf(call.sent.stream().map(Sent::appended).toArray(CompletableFuture[]::new))
+                .orTimeout(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS)
+                .handleAsync((done, failure) -> call.results(), executor);
+    }
+
+    private Call start(
+            Caller caller,
+            String topicName,
+            List<Plain> records,
+            @Nullable NumberedRequest numbered,
+            long deadlineNanos) {
         caller.requireTopic(Operation.WRITE, topicName);
-        return new Call(partitions.topic(caller, topicName), records, numbered, deadlineNanos).run();
+        Call call = new Call(partitions.topic(caller, topicName), records, numbered, deadlineNanos);
+        call.sendAll();
+        return call;
     }
 
     /**
@@ -120,7 +150,7 @@ public final class PlainRecords {
         return numbered == null ? turn.getAndIncrement() : numbered.sequence();
     }
 
-    /** The records of one call. Used by one thread. */
+    /** The records of one call. Used by one thread at a time. */
     private final class Call {
         private final Topic topic;
         private final List<Plain> records;
@@ -137,7 +167,7 @@ public final class PlainRecords {
             this.placed = new Placed[records.size()];
         }
 
-        private List<Placed> run() {
+        private void sendAll() {
             Map<Integer, List<Integer>> byPartition = new TreeMap<>();
             RecordRouter router = new RecordRouter(topic);
             int anyTurn = turn(numbered);
@@ -152,6 +182,9 @@ public final class PlainRecords {
                 }
             }
             byPartition.forEach((partition, indexes) -> send(partitions.placeToWrite(topic, partition), indexes));
+        }
+
+        private List<Placed> results() {
             sent.forEach(this::settle);
             return Arrays.asList(placed);
         }

@@ -146,7 +146,12 @@ public final class GrpcServer {
                 .addService(new ProduceService(
                         core.appends(),
                         new Publishing(
-                                core.plainRecords(), core.jointRecords(), settings.forwarding(), errors, deadlines),
+                                core.plainRecords(),
+                                core.jointRecords(),
+                                settings.forwarding(),
+                                errors,
+                                deadlines,
+                                settings.blocking()),
                         settings.forwarding(),
                         core.producerIds(),
                         transport.arrays(),

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.millrace.broker.rpc.transport.RandomRequests;
 import io.millrace.error.ErrorCode;
@@ -11,9 +12,11 @@ import io.millrace.error.FaultException;
 import io.millrace.testing.Seeds;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.PublishRequest;
+import io.millrace.v1.SubscribeResponse;
 import java.io.StringReader;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,6 +80,25 @@ final class JsonFuzzTest {
                         .setTopic("1e9999")
                         .setTimeoutMillis(1_000)
                         .build());
+    }
+
+    @Seeds(3)
+    void largeByteFieldsArePrintedLikeSmallOnes(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        Supplier<ByteString> bytes = () -> {
+            byte[] some = new byte[random.nextInt(200_000)];
+            random.nextBytes(some);
+            return ByteString.copyFrom(some);
+        };
+        SubscribeResponse.Builder response = SubscribeResponse.newBuilder();
+        for (int i = 0; i < 3; i++) {
+            response.addRecordsBuilder()
+                    .setKey(bytes.get())
+                    .setValue(bytes.get())
+                    .addHeadersBuilder()
+                    .setValue(bytes.get());
+        }
+        assertThat(JsonAnswers.printLarge(response.build())).isEqualTo(JsonAnswers.print(response));
     }
 
     private static Message read(Message type, String json) {

@@ -14,6 +14,9 @@ import java.nio.file.Path;
  * are not repeated.
  */
 final class BufferedFile implements LogFile {
+    /** The JDK reads through a direct buffer of the requested size, which the thread then keeps. */
+    private static final int MAX_READ_BYTES = 1 << 20;
+
     private final Path file;
     private final OpenOption[] options;
     private final Object reopening = new Object();
@@ -44,10 +47,13 @@ final class BufferedFile implements LogFile {
             while (target.hasRemaining()) {
                 FileChannel used = channel;
                 try {
-                    int count = used.read(target, position + total);
+                    int count = used.read(
+                            target.slice(target.position(), Math.min(target.remaining(), MAX_READ_BYTES)),
+                            position + total);
                     if (count <= 0) {
                         break;
                     }
+                    target.position(target.position() + count);
                     total += count;
                 } catch (ClosedChannelException e) {
                     interrupted |= Thread.interrupted();

@@ -124,7 +124,7 @@ final class BudgetedRead {
                     }
                 })
                 .<@Nullable Answer>thenApply(response -> response == null ? null : new Answer(response, grant))
-                .exceptionallyCompose(failure -> failure.getCause() instanceof Reading.TooLarge first
+                .exceptionallyCompose(failure -> failure.getCause() instanceof Reading.TooLargeException first
                         ? readAgain(Math.max(leastBytes, first.neededBytes()))
                         : CompletableFuture.failedFuture(failure));
     }

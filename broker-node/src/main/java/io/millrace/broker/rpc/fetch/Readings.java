@@ -123,7 +123,7 @@ record Readings(
                     () -> {
                         var read = session.read(allowedBytes);
                         if (read.neededBytes() > 0) {
-                            throw new TooLarge(read.neededBytes());
+                            throw new TooLargeException(read.neededBytes());
                         }
                         return response(read.answers());
                     },

@@ -72,7 +72,7 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
 
     @Override
     public void publish(PublishRequest request, StreamObserver<PublishResponse> responses) {
-        Unary.answer(responses, errors, () -> {
+        Unary.answerLater(responses, errors, () -> {
             // A refusal of the answer must come before the records are stored.
             AnswerMemory.reserve((long) RESULT_BYTES * request.getRecordsCount(), "Publish fewer records at a time.");
             return publishing.publish(Callers.current(), request);

@@ -1,13 +1,16 @@
 package io.millrace.broker.rpc.produce;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.error.FaultCodec;
+import io.millrace.error.FaultException;
 import io.millrace.v1.PublishRequest;
 import io.millrace.v1.PublishResponse;
 import io.millrace.v1.PublishResult;
@@ -17,12 +20,14 @@ import java.util.Optional;
  * One stream of publish requests. Each request is stored before the next is processed, even if the client sent that
  * long before. So no request after a failed one is stored, and the client resumes with the failed one.
  *
- * <p>Requests and readiness events arrive one at a time on the pool for blocking calls; a stop arrives on any thread.
- * The lock guards the response observer.
+ * <p>Requests and readiness events arrive one at a time on the pool for blocking calls; results and a stop arrive on any
+ * thread. The lock guards the response observer and the fields.
  */
 final class PublishStream extends ClientStream<PublishRequest, PublishResponse> {
     private final Caller caller = Callers.current();
     private final Publishing publishing;
+
+    @GuardedBy("lock")
     private boolean owesRequest;
 
     @GuardedBy("lock")
@@ -39,13 +44,19 @@ final class PublishStream extends ClientStream<PublishRequest, PublishResponse> 
         if (!setBusy(true)) {
             return;
         }
-        PublishResponse response;
-        try {
-            response = publishing.publish(caller, request);
-        } catch (RuntimeException e) {
-            fail(e);
-            return;
-        }
+        Context context = Context.current();
+        var unused = publishing
+                .publish(caller, request)
+                .whenComplete((response, failure) -> context.run(() -> {
+                    if (failure == null) {
+                        answer(response);
+                    } else {
+                        fail(new FaultException(Waiting.faultOf(failure, ""), failure));
+                    }
+                }));
+    }
+
+    private void answer(PublishResponse response) {
         send(response);
         Optional<PublishResult> failed = response.getResultsList().stream()
                 .filter(PublishResult::hasError)
@@ -53,13 +64,12 @@ final class PublishStream extends ClientStream<PublishRequest, PublishResponse> 
         if (failed.isPresent()) {
             fail(FaultCodec.decode(failed.get().getError()).asException());
         } else if (setBusy(false)) {
-            owesRequest = true;
+            synchronized (lock) {
+                owesRequest = true;
+            }
             taken();
         }
-        // A stop while the stream was busy is completed here.
-        if (gate.isStopping()) {
-            completeWhenDone();
-        }
+        completeWhenDone(); // after a stop or the client's last request while the stream was busy
     }
 
     /** Sets whether a request is in progress; returns false if the stream has ended. */
@@ -73,9 +83,11 @@ final class PublishStream extends ClientStream<PublishRequest, PublishResponse> 
     /** Requests the next message, but not before the client reads its answers. */
     @Override
     protected void taken() {
-        if (owesRequest && responses.isReady()) {
-            owesRequest = false;
-            responses.request(1);
+        synchronized (lock) {
+            if (owesRequest && responses.isReady()) {
+                owesRequest = false;
+                requestOne();
+            }
         }
     }
 

@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.produce;
 
 import io.grpc.Context;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Grant;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
@@ -12,6 +13,7 @@ import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
+import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.record.RecordHeader;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.v1.CommitPart;
@@ -24,31 +26,52 @@ import io.millrace.v1.PublishResult;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores records of clients without a batch encoder, at the leaders of their partitions. Thread safe; blocks until the
- * records are stored. The grant of the request covers the memory.
+ * Stores records of clients without a batch encoder, at the leaders of their partitions. Thread safe. It blocks only
+ * for forwarded and atomic requests. The grant of the request covers the memory.
  *
  * @param forwarding null: the broker is standalone
+ * @param executor builds the responses
  */
 public record Publishing(
-        PlainRecords plain, JointRecords jointly, @Nullable Forwarding forwarding, Errors errors, Deadlines deadlines) {
-    /** Publishes the request of the call that runs on this thread. Throws a fault of the request as a whole. */
-    PublishResponse publish(Caller caller, PublishRequest request) {
+        PlainRecords plain,
+        JointRecords jointly,
+        @Nullable Forwarding forwarding,
+        Errors errors,
+        Deadlines deadlines,
+        Executor executor) {
+    /**
+     * Publishes the request of the call that runs on this thread, and keeps its grant until then. The future fails with a
+     * fault of the request as a whole.
+     */
+    CompletableFuture<PublishResponse> publish(Caller caller, PublishRequest request) {
+        Grant grant = RequestMemory.ofCurrentCall().take();
+        return CompletableFuture.completedFuture(request)
+                .thenCompose(same -> start(caller, same))
+                .whenComplete((response, failure) -> grant.close());
+    }
+
+    private CompletableFuture<PublishResponse> start(Caller caller, PublishRequest request) {
         long deadlineNanos =
                 deadlines.within(request.getTimeoutMillis(), Context.current().getDeadline());
         Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;
         if (request.getExpectedEndsCount() + request.getPositionsCount() > 0) {
-            return publishJointly(caller, request, others, deadlineNanos);
+            return CompletableFuture.completedFuture(publishJointly(caller, request, others, deadlineNanos));
         }
-        return others == null
-                ? publishHere(caller, request, deadlineNanos)
-                : others.call(
-                        SplitCalls.publish(request.getTopic()),
-                        routed(caller, request),
-                        deadlineNanos,
-                        own -> publishHere(caller, own, deadlineNanos));
+        if (others == null) {
+            return plain.publishLater(
+                            caller, request.getTopic(), records(request), numbered(request), deadlineNanos, executor)
+                    .thenApply(this::response);
+        }
+        return CompletableFuture.completedFuture(others.call(
+                SplitCalls.publish(request.getTopic()),
+                routed(caller, request),
+                deadlineNanos,
+                own -> publishHere(caller, own, deadlineNanos)));
     }
 
     private PublishResponse publishJointly(

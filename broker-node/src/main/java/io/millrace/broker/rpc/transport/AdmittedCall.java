@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.Errors;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class AdmittedCall<Q, A> extends RefusableCall<Q, A> {
     private final InboundStream stream;
     private final Caller caller;
+    private final boolean mayForward;
     private final RequestRules rules;
     private final CallReset reset = CallReset.ofCurrentCall();
     private final RequestMemory memory;
@@ -43,10 +45,17 @@ final class AdmittedCall<Q, A> extends RefusableCall<Q, A> {
     /** The memory of a single request whose handler has returned without an answer. */
     private ConnectionBuffers.@Nullable Hold kept;
 
-    AdmittedCall(ServerCall<Q, A> call, InboundStream stream, Caller caller, RequestRules rules, Errors errors) {
+    AdmittedCall(
+            ServerCall<Q, A> call,
+            InboundStream stream,
+            Caller caller,
+            boolean mayForward,
+            RequestRules rules,
+            Errors errors) {
         super(call, errors);
         this.stream = stream;
         this.caller = caller;
+        this.mayForward = mayForward;
         this.rules = rules;
         this.memory = new RequestMemory(stream.buffers(), () -> reset("a request has waited too long"));
     }
@@ -59,6 +68,16 @@ final class AdmittedCall<Q, A> extends RefusableCall<Q, A> {
 
     Caller caller() {
         return caller;
+    }
+
+    /** Returns the lane of the complete requests. */
+    Lane lane() {
+        return mayForward ? Lane.FORWARD : Lane.APPEND;
+    }
+
+    /** Returns the lane of the incomplete requests. */
+    Lane receiveLane() {
+        return mayForward ? Lane.FORWARD_RECEIVE : Lane.RECEIVE;
     }
 
     RequestRules rules() {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Lets connections take turns on a thread pool. A task waits for at most one task of each other connection, however many
  * calls that connection has. The limits on calls bound the queues. Thread safe.
  */
-final class FairExecutor {
+public final class FairExecutor {
     private final Executor pool;
     private final int maxRunners;
     private final Object lock = new Object();
@@ -22,14 +22,14 @@ final class FairExecutor {
     @GuardedBy("lock")
     private int runners;
 
-    /** @param maxRunners maximum number of tasks in the pool; at least the number of its threads */
-    FairExecutor(Executor pool, int maxRunners) {
+    /** @param maxRunners maximum number of tasks in the pool */
+    public FairExecutor(Executor pool, int maxRunners) {
         this.pool = pool;
         this.maxRunners = maxRunners;
     }
 
     /** Returns the executor of a new connection. Its tasks start in order, and may run concurrently. */
-    Executor newQueue() {
+    public Executor newQueue() {
         ArrayDeque<Runnable> queue = new ArrayDeque<>(2);
         return task -> add(queue, task);
     }

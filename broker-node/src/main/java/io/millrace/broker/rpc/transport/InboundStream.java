@@ -3,7 +3,6 @@ package io.millrace.broker.rpc.transport;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
-import io.millrace.broker.admission.Lane;
 import io.millrace.broker.admission.Upload;
 import io.millrace.broker.buffer.ByteQueue;
 import io.millrace.broker.buffer.ConnectionBuffers;
@@ -181,7 +180,8 @@ final class InboundStream {
             return queue.size();
         }
         int all = queue.size() + (request.wire == null ? 0 : request.length);
-        return request.upload == null ? all : all - request.consumed;
+        // An upload charges nothing for its first bytes.
+        return request.consumed <= Admission.SMALL_BYTES ? all : all - request.consumed;
     }
 
     private boolean step() throws Http2Exception {
@@ -224,7 +224,8 @@ final class InboundStream {
         }
         Incoming request = new Incoming((int) length, flag == 1);
         if (length > Admission.SMALL_BYTES) {
-            request.upload = transport.admission.receive(accepted.caller(), length, accepted::reset);
+            request.upload =
+                    transport.admission.receive(accepted.caller(), accepted.receiveLane(), length, accepted::reset);
         }
         incoming = request;
         return true;
@@ -262,7 +263,7 @@ final class InboundStream {
                 if (!isClosed) {
                     request.grant = transport.admission.admit(
                             accepted.caller(),
-                            Lane.APPEND,
+                            accepted.lane(),
                             measure.heapBytes(),
                             loop,
                             grant -> copy(request, wire, measure.length(), grant, accepted));

@@ -1,6 +1,7 @@
 package io.millrace.broker.rpc.transport;
 
 import io.grpc.Context;
+import io.millrace.broker.buffer.CompactCumulator;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -65,6 +66,7 @@ final class RequestFrames extends Http2FrameListenerDecorator {
     static void install(Transport transport, Http2ConnectionHandler grpc) {
         RequestFrames frames = new RequestFrames(transport, grpc);
         grpc.decoder().frameListener(frames);
+        grpc.setCumulator(new CompactCumulator());
         grpc.connection().addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {

@@ -18,6 +18,7 @@ import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.protocol.MessageArrays;
 import io.netty.channel.ChannelHandler;
@@ -83,7 +84,7 @@ public final class Transport implements ServerInterceptor {
         this.threads = new FairExecutor(settings.blocking(), MAX_RUNNING_TASKS);
         long heapBytes = Runtime.getRuntime().maxMemory(); // direct memory has the same limit
         this.calls = buffers(heapBytes / 16, 2 * Admission.SMALL_BYTES);
-        this.requests = buffers(heapBytes / 8, StreamWindow.INITIAL_BYTES + Admission.SMALL_BYTES);
+        this.requests = buffers(heapBytes / 16, StreamWindow.INITIAL_BYTES + Admission.SMALL_BYTES);
         this.answers = buffers(settings.maxAnswerBytes(), 2 * Admission.SMALL_BYTES);
         byte[] key = new byte[16];
         new SecureRandom().nextBytes(key);
@@ -163,12 +164,13 @@ public final class Transport implements ServerInterceptor {
         InboundStream stream = Objects.requireNonNull(STREAM.get());
         Caller caller = Callers.current();
         boolean lacksLogin = isLoginRequired.getAsBoolean() && caller.user().isEmpty();
+        boolean mayForward = settings.forwarding() != null && ForwardMark.isOnCurrentCall();
         RequestRules rules = RequestRules.of(call.getMethodDescriptor(), lacksLogin, limits);
         return new AnswerMemory<>(call, stream.accounts().answers(), answers.limitBytes(), errors)
                 .start(
                         headers,
-                        (counted, same) ->
-                                new AdmittedCall<>(counted, stream, caller, rules, errors).start(same, next));
+                        (counted, same) -> new AdmittedCall<>(counted, stream, caller, mayForward, rules, errors)
+                                .start(same, next));
     }
 
     RequestFrames.Accounts newAccounts() {
