@@ -213,6 +213,28 @@ async function queueWork(browser) {
 }
 
 /** The records were imported: what counts is how long they wait here, not how old they are. */
+/** Every dead message of a queue with many partitions is on one of the pages. */
+async function deadMessages(browser) {
+  await call('AdminService/CreateTopic', { name: 'jobs', partitions: 12 });
+  await call('QueueService/CreateQueue', { queue: 'jobs', topic: 'jobs', fromStart: true, settings: { maxMessages: 1, keyed: false } });
+  for (let partition = 0; partition < 12; partition++) {
+    await call('ProduceService/Publish', { topic: 'jobs', records: Array.from({ length: 10 }, () => ({ partition, value: base64('job') })) });
+  }
+  const { page, context } = await open(browser, 'light');
+  await go(page, '#/queue/jobs');
+  await page.getByText('Page 1; 108 messages in all').waitFor({ timeout: 60000 });
+  const places = new Set();
+  for (let number = 1; number <= 3; number++) {
+    if (number > 1) await page.getByRole('button', { name: 'Next' }).click();
+    await page.getByText(`Page ${number};`).waitFor();
+    for (const place of await page.locator('main button.open').allTextContents()) places.add(place);
+  }
+  assert.equal(places.size, 108);
+  assert.ok(await page.getByRole('button', { name: 'Next' }).isDisabled());
+  await page.getByText('12 messages to do. Ready and unacked messages are not listed here').waitFor();
+  await context.close();
+}
+
 async function groupWork(browser) {
   const time = Date.UTC(2000, 0, 1);
   await call('AdminService/CreateTopic', { name: 'imported', partitions: 1 });
@@ -286,6 +308,7 @@ async function everything(browser) {
   await fill();
   await byKeyboard(browser);
   await queueWork(browser);
+  await deadMessages(browser);
   await groupWork(browser);
   await namespaces(browser);
   await errors(browser);

@@ -53,7 +53,9 @@ export const figures = (...some) => h('dl', { class: 'figures' },
 export function problem(error) {
   const detail = error.detail ?? { code: error.name, message: error.message };
   const about = [detail.code, detail.resource, detail.requestId && `request ${detail.requestId}`].filter(Boolean).join(' · ');
-  return h('div', { class: 'problem', role: 'alert' }, h('p', {}, detail.message), h('p', { class: 'quiet' }, about));
+  return h('div', { class: 'problem', role: 'alert' }, h('p', {}, detail.message),
+    detail.effect === 'UNKNOWN' && h('p', {}, 'The request may have taken effect. Check before you repeat it.'),
+    h('p', { class: 'quiet' }, about));
 }
 
 /** How to find an element again after its surroundings were drawn anew. */

@@ -51,6 +51,22 @@ async function explain(name, request, signal) {
   return [...known.values()];
 }
 
+const FIRST = { partition: 0, offset: 0 };
+
+/** One page of dead or returned messages, in the order of partition and offset, and where the next page starts, if there is one. */
+async function browse(name, isDead, partitions, start, signal) {
+  const found = [];
+  for (const { partition, leader } of partitions.filter((one) => one.partition >= start.partition && Number(isDead ? one.dead : one.returned) > 0)) {
+    if (found.length >= PAGE) return { found, next: { partition, offset: 0 } };
+    const fromOffset = partition === start.partition ? start.offset : 0;
+    const answer = await call('queue.BrowseQueue',
+      { queue: name, dead: isDead, partition, fromOffset, limit: PAGE - found.length, withContent: true }, { signal, broker: leader });
+    found.push(...answer.messages);
+    if (answer.nextOffset != null) return { found, next: { partition, offset: answer.nextOffset } };
+  }
+  return { found, next: null };
+}
+
 const BAD = new Set(['LED_ELSEWHERE', 'QUEUE_PAUSED', 'NO_WORKERS', 'KEYS_PARKED']);
 
 export function queue([name], signal) {
@@ -85,6 +101,7 @@ export function queue([name], signal) {
           found.partitions.map((one) => [one.partition, count(one.pending), count(one.dead), count(one.acked)])),
         pages(found.partitionCount, from, PAGE, (next) => {
           from = next;
+          starts = [FIRST];
           now.refresh().then(messages.refresh);
         })]);
   });
@@ -104,18 +121,35 @@ export function queue([name], signal) {
   };
 
   let isDead = true;
+  /** Where each page of messages starts, up to the one that is shown. */
+  let starts = [FIRST];
   const messages = live(15, signal, async () => {
     if (!latest) return h('p', { class: 'loading' }, 'Loading…');
-    const holding = latest.partitions.filter((one) => Number(isDead ? one.dead : one.returned) > 0).slice(0, 8);
-    const answers = await Promise.all(holding.map((one) => call('queue.BrowseQueue',
-      { queue: name, dead: isDead, partition: one.partition, limit: Math.ceil(PAGE / holding.length), withContent: true },
-      { signal, broker: one.leader })));
-    return table('Messages', ['Place', 'Key', 'Value', '>~Failures', 'Reason', '~Since', ''],
-      answers.flatMap((answer) => answer.messages).flatMap((one) => message(one, act)),
-      isDead ? 'No message was given up.' : 'No message waits for another try or its time.');
+    const { partitions, partitionCount } = latest;
+    const { found, next } = await browse(name, isDead, partitions, starts.at(-1), signal);
+    if (found.length === 0 && starts.length > 1) turn(starts.slice(0, -1)); // the page's messages have left the queue
+    const unknown = partitions.filter((one) => one.error).length;
+    const pending = sum(partitions, 'pending');
+    return h('div', {},
+      table('Messages', ['Place', 'Key', 'Value', '>~Failures', 'Reason', '~Since', ''],
+        found.flatMap((one) => message(one, act)),
+        isDead ? 'No dead messages are kept here. Messages that went to a dead-letter exchange or topic are ordinary messages of its queue or topic.'
+          : 'No message waits for a retry or a delay.'),
+      (next || starts.length > 1) && h('p', { class: 'pages' },
+        h('button', { type: 'button', 'data-key': 'earlier', disabled: starts.length === 1, onclick: () => turn(starts.slice(0, -1)) }, 'Back'),
+        h('button', { type: 'button', 'data-key': 'later', disabled: !next, onclick: () => turn([...starts, next]) }, 'Next'),
+        h('span', { class: 'quiet' }, `Page ${starts.length}; ${plural(sum(partitions, isDead ? 'dead' : 'returned'), 'message')} in all`)),
+      partitionCount > PAGE && h('p', { class: 'quiet' }, 'This list covers only the partitions in the table above.'),
+      unknown > 0 && h('p', { class: 'bad' }, `This list lacks ${plural(unknown, 'partition')} whose state is unknown.`),
+      pending > 0 && h('p', { class: 'quiet' },
+        `${plural(pending, 'message')} to do. Ready and unacked messages are not listed here: they are among the records of the queue's topic.`));
   });
-  const kind = h('select', { 'aria-label': 'Which messages', onchange: () => { isDead = kind.value === 'dead'; messages.refresh(); } },
-    h('option', { value: 'dead' }, 'that were given up'), h('option', { value: 'again' }, 'that wait for another try or their time'));
+  function turn(to) {
+    starts = to;
+    messages.refresh();
+  }
+  const kind = h('select', { 'aria-label': 'Which messages', onchange: () => { isDead = kind.value === 'dead'; turn([FIRST]); } },
+    h('option', { value: 'dead' }, 'that are dead'), h('option', { value: 'again' }, 'that wait for another try or their time'));
 
   const key = h('input', { type: 'text', 'aria-label': 'Key to park', placeholder: 'key', autocomplete: 'off', spellcheck: 'false' });
   const said = h('span', { role: 'status' });
