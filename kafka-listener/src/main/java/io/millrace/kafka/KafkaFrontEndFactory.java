@@ -56,6 +56,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
     /** The minimum of the frame limit: a group's assignment may have 8 MiB. */
     private static final int LEAST_FRAME_BYTES = 9 << 20;
 
+    private static final int BULK_CALLS = 2;
     private static final int GROUP_CALLS = 32;
     private static final int QUEUED_CALLS = 10_000;
 
@@ -75,12 +76,16 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         BrokerConfig.Limits limits = config.limits();
         Traffic traffic = new Traffic(around.nanos());
         traffic.publish(around.metrics());
+        ExecutorService workers = Executors.newFixedThreadPool(kafka.threads(), threads("kafka-workers"));
+        ExecutorService bulkCalls = blockingPool("kafka-bulk-calls", BULK_CALLS);
         KafkaCore kafkaCore = new KafkaCore(
                 core,
                 new Elections(core.partitions(), around.nanos()),
                 around.health(),
                 LISTENER,
                 around.calls(),
+                bulkCalls,
+                workers,
                 around.reads(),
                 around.timers(),
                 around.nanos(),
@@ -92,14 +97,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         ScheduledThreadPoolExecutor groupThread = new ScheduledThreadPoolExecutor(1, threads("kafka-groups"));
         groupThread.setRemoveOnCancelPolicy(true);
         groupThread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        ThreadPoolExecutor groupCalls = new ThreadPoolExecutor(
-                GROUP_CALLS,
-                GROUP_CALLS,
-                60,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(QUEUED_CALLS),
-                threads("kafka-group-calls"));
-        groupCalls.allowCoreThreadTimeOut(true);
+        ExecutorService groupCalls = blockingPool("kafka-group-calls", GROUP_CALLS);
         Rebalances rebalances = new Rebalances();
         rebalances.publish(around.metrics());
         Coordinator groups = new Coordinator(
@@ -120,7 +118,6 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                         : kafka.outside().advertisedHost(),
                 kafka.outside().advertisedPort());
         // The queue holds a few tasks for each connection.
-        ExecutorService workers = Executors.newFixedThreadPool(kafka.threads(), threads("kafka-workers"));
         List<KafkaServer> servers = new ArrayList<>();
         List<BrokerEntry.Listener> listeners = new ArrayList<>();
         List<OpenPort> ports = new ArrayList<>();
@@ -177,6 +174,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
             public void stop(Duration grace) {
                 servers.forEach(KafkaServer::close);
                 workers.shutdownNow();
+                bulkCalls.shutdownNow();
                 groupThread.shutdownNow();
                 groupCalls.shutdownNow();
             }
@@ -228,6 +226,13 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                 core.admission(),
                 workers,
                 traffic);
+    }
+
+    private static ExecutorService blockingPool(String name, int threads) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threads, threads, 60, TimeUnit.SECONDS, new LinkedBlockingQueue<>(QUEUED_CALLS), threads(name));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
     }
 
     private static ThreadFactory threads(String name) {

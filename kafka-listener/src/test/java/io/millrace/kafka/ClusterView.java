@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -53,6 +54,9 @@ final class ClusterView implements Routes, ClusterHealth {
 
     private final Map<Integer, Leader> otherLeaders = new HashMap<>();
 
+    /** Runs the work of requests that have many items or a large response. */
+    Executor large = Runnable::run;
+
     Set<Integer> reachable;
     ProducerIds producerIds;
 
@@ -75,6 +79,8 @@ final class ClusterView implements Routes, ClusterHealth {
                 this,
                 "kafka",
                 Runnable::run,
+                large,
+                large,
                 Runnable::run,
                 null,
                 System::nanoTime,

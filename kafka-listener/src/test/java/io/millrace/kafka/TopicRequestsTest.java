@@ -12,6 +12,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -284,5 +285,35 @@ class TopicRequestsTest {
         ClusterView view = new ClusterView(core, new ApiTimes(new Metrics(), System::nanoTime));
         MetadataResponseData response = view.ask(request, 12, MetadataResponseData.class);
         assertThat(response.topics().stream().map(Object::hashCode).distinct()).hasSizeGreaterThan(1_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            METADATA | topics | {name: 'NAME'}
+            CREATE_TOPICS | topics | {name: 'NAME'}
+            DELETE_TOPICS | topics | {name: 'NAME'}
+            CREATE_PARTITIONS | topics | {name: 'NAME'}
+            DELETE_RECORDS | topics | {name: 'NAME'}
+            DESCRIBE_TOPIC_PARTITIONS | topics | {name: 'NAME'}
+            OFFSET_FOR_LEADER_EPOCH | topics | {topic: 'NAME'}
+            DESCRIBE_CONFIGS | resources | {resourceName: 'NAME'}
+            ALTER_CONFIGS | resources | {resourceName: 'NAME'}
+            INCREMENTAL_ALTER_CONFIGS | resources | {resourceName: 'NAME'}
+            """)
+    void onlyALargeRequestLeavesTheThreadsThatOtherClientsNeed(ApiKeys api, String field, String item)
+            throws Exception {
+        ClusterView view = new ClusterView(core, new ApiTimes(new Metrics(), System::nanoTime));
+        AtomicInteger moved = new AtomicInteger();
+        view.large = task -> {
+            moved.incrementAndGet();
+            task.run();
+        };
+        for (int count : List.of(1, 2_001)) {
+            String items = IntStream.range(0, count)
+                    .mapToObj(number -> item.replace("NAME", "absent-" + number))
+                    .collect(Collectors.joining(", "));
+            var unused = view.ask(Requests.request(api.id, "{" + field + ": [" + items + "]}"), 0, ApiMessage.class);
+            assertThat(moved).hasValue(count == 1 ? 0 : 1);
+        }
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record AlterConfigs(KafkaCore core) implements Api.Handler<AlterConfigsRequestData> {
     @Override
     public CompletableFuture<AlterConfigsResponseData> answer(AlterConfigsRequestData request, Call call) {
-        return KafkaCore.run(core.calls(), () -> {
+        return core.call(request.resources().size(), () -> {
             List<SettingChanges.Wanted> wanted = request.resources().stream()
                     .map(one -> new SettingChanges.Wanted(
                             one.resourceType(), one.resourceName(), current -> replaced(current, one.configs())))

@@ -23,8 +23,8 @@ import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartit
 record CreatePartitions(KafkaCore core) implements Api.Handler<CreatePartitionsRequestData> {
     @Override
     public CompletableFuture<CreatePartitionsResponseData> answer(CreatePartitionsRequestData request, Call call) {
-        return KafkaCore.run(
-                core.calls(),
+        return core.call(
+                request.topics().size(),
                 () -> new CreatePartitionsResponseData()
                         .setResults(new Batch(core, request, call)
                                 .run(new Distinct<>(request.topics(), CreatePartitionsTopic::name))));

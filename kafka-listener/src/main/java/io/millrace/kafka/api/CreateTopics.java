@@ -35,7 +35,7 @@ record CreateTopics(KafkaCore core) implements Api.Handler<CreateTopicsRequestDa
 
     @Override
     public CompletableFuture<CreateTopicsResponseData> answer(CreateTopicsRequestData request, Call call) {
-        return KafkaCore.run(core.calls(), () -> {
+        return core.call(request.topics().size(), () -> {
             CreateTopicsResponseData response = new CreateTopicsResponseData();
             response.topics()
                     .addAll(new Batch(core, request, call, new HashMap<>())

@@ -30,36 +30,40 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTo
 record DeleteRecords(KafkaCore core) implements Api.Handler<DeleteRecordsRequestData> {
     @Override
     public CompletableFuture<DeleteRecordsResponseData> answer(DeleteRecordsRequestData request, Call call) {
-        return KafkaCore.run(core.calls(), () -> {
-            DeleteRecordsResponseData response = new DeleteRecordsResponseData();
-            List<Topics.Trim> trims = new ArrayList<>();
-            offsets(request).forEach((name, offsets) -> {
-                try {
-                    Topic topic = core.core().partitions().topic(call.caller(), name);
-                    if (isOnlyCompacted(topic)) {
-                        call.caller().check(Operation.DELETE, Resource.topic(name));
-                        response.topics().add(result(name, offsets, number -> compacted(topic, number)));
-                    } else {
-                        trims.add(new Topics.Trim(topic, offsets));
+        return core.call(
+                request.topics().stream()
+                        .mapToLong(topic -> Math.max(1, topic.partitions().size()))
+                        .sum(),
+                () -> {
+                    DeleteRecordsResponseData response = new DeleteRecordsResponseData();
+                    List<Topics.Trim> trims = new ArrayList<>();
+                    offsets(request).forEach((name, offsets) -> {
+                        try {
+                            Topic topic = core.core().partitions().topic(call.caller(), name);
+                            if (isOnlyCompacted(topic)) {
+                                call.caller().check(Operation.DELETE, Resource.topic(name));
+                                response.topics().add(result(name, offsets, number -> compacted(topic, number)));
+                            } else {
+                                trims.add(new Topics.Trim(topic, offsets));
+                            }
+                        } catch (FaultException e) {
+                            response.topics().add(result(name, offsets, number -> failed(e.fault())));
+                        }
+                    });
+                    var results = core.core()
+                            .topics()
+                            .trimAll(call.caller(), trims, core.deadline(request.timeoutMs()))
+                            .iterator();
+                    for (Topics.Trim trim : trims) {
+                        Map<Integer, ItemResult<Long>> starts = results.next();
+                        response.topics()
+                                .add(result(
+                                        trim.topic().name(),
+                                        trim.starts(),
+                                        number -> trimmed(Objects.requireNonNull(starts.get(number)))));
                     }
-                } catch (FaultException e) {
-                    response.topics().add(result(name, offsets, number -> failed(e.fault())));
-                }
-            });
-            var results = core.core()
-                    .topics()
-                    .trimAll(call.caller(), trims, core.deadline(request.timeoutMs()))
-                    .iterator();
-            for (Topics.Trim trim : trims) {
-                Map<Integer, ItemResult<Long>> starts = results.next();
-                response.topics()
-                        .add(result(
-                                trim.topic().name(),
-                                trim.starts(),
-                                number -> trimmed(Objects.requireNonNull(starts.get(number)))));
-            }
-            return response;
-        });
+                    return response;
+                });
     }
 
     /** Returns the requested offsets by topic and partition. */

@@ -30,7 +30,7 @@ record DeleteTopics(KafkaCore core) implements Api.Handler<DeleteTopicsRequestDa
 
     @Override
     public CompletableFuture<DeleteTopicsResponseData> answer(DeleteTopicsRequestData request, Call call) {
-        return KafkaCore.run(core.calls(), () -> {
+        return core.call(request.topics().size() + (long) request.topicNames().size(), () -> {
             List<Target> targets = new ArrayList<>();
             // Older versions contain names only.
             request.topicNames().forEach(name -> targets.add(new Target(name, Uuid.ZERO_UUID)));

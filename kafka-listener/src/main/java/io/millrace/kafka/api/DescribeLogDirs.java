@@ -36,7 +36,7 @@ record DescribeLogDirs(KafkaCore core) implements Api.Handler<DescribeLogDirsReq
 
     @Override
     public CompletableFuture<DescribeLogDirsResponseData> answer(DescribeLogDirsRequestData request, Call call) {
-        return KafkaCore.run(core.reads(), () -> {
+        return KafkaCore.run(core.bulkCalls(), () -> {
             DescribeLogDirsResult directory = new DescribeLogDirsResult().setLogDir(DIRECTORY);
             if (call.caller().may(Operation.DESCRIBE, Resource.CLUSTER)) {
                 addDiskSizes(directory);

@@ -28,7 +28,7 @@ record IncrementalAlterConfigs(KafkaCore core) implements Api.Handler<Incrementa
     @Override
     public CompletableFuture<IncrementalAlterConfigsResponseData> answer(
             IncrementalAlterConfigsRequestData request, Call call) {
-        return KafkaCore.run(core.calls(), () -> {
+        return core.call(request.resources().size(), () -> {
             List<SettingChanges.Wanted> wanted = request.resources().stream()
                     .map(one -> new SettingChanges.Wanted(
                             one.resourceType(), one.resourceName(), current -> changed(current, one.configs())))

@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param listener the name of the listener whose addresses are returned to clients
  * @param calls runs blocking calls
+ * @param bulkCalls runs the blocking calls of requests with many items
+ * @param workers builds large responses; must not be blocked
  * @param reads runs reads of records
  */
 public record KafkaCore(
@@ -46,6 +48,8 @@ public record KafkaCore(
         ClusterHealth health,
         String listener,
         Executor calls,
+        Executor bulkCalls,
+        Executor workers,
         Executor reads,
         ScheduledExecutorService timers,
         LongSupplier nanos,
@@ -59,6 +63,9 @@ public record KafkaCore(
     /** Maximum number of partitions or settings in a response that is built on the event loop. */
     static final int MAX_INLINE_ITEMS = 2_000;
 
+    /** Maximum number of items of a request that uses the threads which all protocols share. */
+    private static final int MAX_ORDINARY_ITEMS = 20;
+
     /** Returns the core for clients of another listener, which are told other addresses. */
     public KafkaCore of(String otherListener) {
         return new KafkaCore(
@@ -67,6 +74,8 @@ public record KafkaCore(
                 health,
                 otherListener,
                 calls,
+                bulkCalls,
+                workers,
                 reads,
                 timers,
                 nanos,
@@ -198,13 +207,18 @@ public record KafkaCore(
         }
     }
 
+    /** Runs a request that may block. Requests with many items wait for each other, and delay no small ones. */
+    <T> CompletableFuture<T> call(long items, Supplier<T> work) {
+        return run(items <= MAX_ORDINARY_ITEMS ? calls : bulkCalls, work);
+    }
+
     /**
      * Builds a response that needs no blocking call: at once if it is small, otherwise on another thread.
      *
      * @param items at least the number of partitions or settings that the work visits
      */
     <T> CompletableFuture<T> build(long items, Supplier<T> work) {
-        return items <= MAX_INLINE_ITEMS ? CompletableFuture.completedFuture(work.get()) : run(calls, work);
+        return items <= MAX_INLINE_ITEMS ? CompletableFuture.completedFuture(work.get()) : run(workers, work);
     }
 
     /** Returns a LIVE topic that the client may describe. An illegal name is not an unknown one, which clients retry. */

@@ -59,7 +59,7 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
                 && core.config().kafka().createsTopics()
                 && (call.version() < FIRST_WITH_PERMISSION || request.allowAutoTopicCreation())
                 && wanted.stream().anyMatch(topic -> isMissing(call, topic))) {
-            return KafkaCore.run(core.calls(), () -> answer(request, call, wanted, createMissing(call, wanted)));
+            return core.call(wanted.size(), () -> answer(request, call, wanted, createMissing(call, wanted)));
         }
         long size = size(call, wanted);
         // A large response is likely to name every shard, and finding out would take long.
@@ -67,7 +67,9 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
                 .ended(size > KafkaCore.MAX_INLINE_ITEMS ? core.image().shards().keySet() : shards(call, wanted));
         return elected.isDone()
                 ? core.build(size, () -> answer(request, call, wanted, Map.of()))
-                : elected.thenApplyAsync(now -> answer(request, call, wanted, Map.of()), core.calls());
+                : elected.thenApplyAsync(
+                        now -> answer(request, call, wanted, Map.of()),
+                        size > KafkaCore.MAX_INLINE_ITEMS ? core.workers() : core.calls());
     }
 
     private static String key(MetadataRequestTopic wanted) {

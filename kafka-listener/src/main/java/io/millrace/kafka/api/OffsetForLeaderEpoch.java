@@ -22,7 +22,11 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
     @Override
     public CompletableFuture<OffsetForLeaderEpochResponseData> answer(
             OffsetForLeaderEpochRequestData request, Call call) {
-        return KafkaCore.run(core.reads(), () -> {
+        // Fetches share the threads for reads, so only requests of an ordinary size use them.
+        int count = request.topics().stream()
+                .mapToInt(topic -> 1 + topic.partitions().size())
+                .sum();
+        return KafkaCore.run(count > KafkaCore.MAX_INLINE_ITEMS ? core.bulkCalls() : core.reads(), () -> {
             OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
             partitions(request)
                     .forEach((topic, partitions) -> response.topics()

@@ -1,6 +1,5 @@
 package io.millrace.broker.metadata.topic;
 
-import com.google.common.base.Ascii;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
 import com.google.common.collect.Streams;
@@ -65,8 +64,6 @@ public record Topics(
         RandomGenerator random,
         LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(Topics.class);
-
-    private static final int MAX_AUDIT_DETAIL = 1_000;
 
     /**
      * The defaults and limits of topics.
@@ -483,7 +480,7 @@ public record Topics(
 
     /** Checks the caller's right to a change. */
     private static Change change(Caller caller, Operation operation, String topic, String detail) {
-        return caller.change(operation, Resource.topic(topic)).with(Ascii.truncate(detail, MAX_AUDIT_DETAIL, "…"));
+        return caller.change(operation, Resource.topic(topic)).with(detail);
     }
 
     private String detail(Caller caller, SettingsChange wanted) {
