@@ -91,6 +91,13 @@ final class BadClientTest extends BrokerFixture {
     }
 
     @Test
+    void aLargeFrameBeforeTheLogin() throws IOException {
+        out.write(GREETING.getBytes(ISO_8859_1));
+        out.write(ByteBufUtil.decodeHexDump("010000" + "00007000"));
+        assertThat(answer()).contains("FRAME_ERROR");
+    }
+
+    @Test
     void aHugeFrame() throws IOException {
         open();
         out.write(ByteBufUtil.decodeHexDump("010001" + "7fffffff" + "00"));

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -182,5 +183,24 @@ final class ClusterConsumersTest {
         assertThat(await().until(() -> channels.get(0).basicGet(name, true), Objects::nonNull)
                         .getBody())
                 .hasSize(7);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void largeAndSmallMessagesArriveInOrderAtEveryBroker(int broker) throws Exception {
+        String queue = "sizes-" + broker;
+        declareEverywhere(queue, false);
+        List<Integer> sizes = List.of(10, 100_000, 100_000, 200_000, 10, 3_000_000, 3_000_000, 10);
+        Channel channel = at(broker);
+        for (int size : sizes) {
+            channel.basicPublish("", queue, null, new byte[size]);
+        }
+        await().atMost(Duration.ofSeconds(40)).until(() -> channel.messageCount(queue) == sizes.size());
+        List<Integer> got = new CopyOnWriteArrayList<>();
+        got.add(channel.basicGet(queue, true).getBody().length);
+        got.add(channel.basicGet(queue, true).getBody().length);
+        channel.basicConsume(queue, true, (tag, message) -> got.add(message.getBody().length), tag -> {});
+        await().atMost(Duration.ofSeconds(40))
+                .untilAsserted(() -> assertThat(got).isEqualTo(sizes));
     }
 }

@@ -39,10 +39,10 @@ final class HeartbeatTimeoutTest {
         broker.close();
     }
 
-    /** Sends a client a message that fills its socket. */
+    /** Sends a client a message that fills its socket. Two of them fit into the memory for deliveries. */
     private static void fill(RawClient client, String queue) throws Exception {
         channel.queueDeclare(queue, true, false, false, null);
-        channel.basicPublish("", queue, null, new byte[12 << 20]);
+        channel.basicPublish("", queue, null, new byte[4_900_000]);
         channel.waitForConfirmsOrDie(30_000);
         client.heartbeat();
         client.consume(queue, false);

@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -174,6 +176,42 @@ final class SlowClientTest {
         second.publish("nowhere", LARGE);
         second.skipTo(AMQP.Channel.Close.class);
         assertSmallMessagesPass();
+    }
+
+    @Test
+    void aClientThatLeavesItsRepliesUnreadIsReadAgainWhenItReadsThem() throws Exception {
+        int count = 1_000;
+        RawClient client = client();
+        FutureTask<Boolean> publishing = new FutureTask<>(() -> {
+            for (int i = 0; i < count; i++) {
+                client.publish("nowhere", 20_000);
+            }
+            return true;
+        });
+        new Thread(publishing).start();
+        await().atMost(PATIENCE)
+                .during(Duration.ofMillis(300))
+                .untilAsserted(() -> assertThat(MEMORY.stateBytes()).isBetween(QUOTA_BYTES / 8, QUOTA_BYTES / 4));
+        assertSmallMessagesPass();
+
+        for (int i = 0; i < count; i++) {
+            client.skipTo(AMQP.Basic.Return.class);
+        }
+        assertThat(publishing.get()).isTrue();
+    }
+
+    @Test
+    void largeHeadersArriveInParts() throws Exception {
+        declare("headers");
+        Map<String, Object> headers = Map.of("text", "x".repeat(120_000));
+        channel.basicPublish(
+                "",
+                "headers",
+                new AMQP.BasicProperties.Builder().headers(headers).build(),
+                new byte[1]);
+
+        assertThat(channel.basicGet("headers", true).getProps().getHeaders().get("text"))
+                .hasToString("x".repeat(120_000));
     }
 
     @Test

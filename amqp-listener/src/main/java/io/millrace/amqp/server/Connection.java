@@ -4,6 +4,7 @@ import io.millrace.amqp.core.AmqpExchanges;
 import io.millrace.amqp.core.Replies;
 import io.millrace.amqp.core.Vhosts;
 import io.millrace.amqp.state.Handshake;
+import io.millrace.amqp.state.TimeSlice;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Frame;
@@ -64,16 +65,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final KeepAlive keepAlive;
     private final Quotas.Shares quotas;
     private final Turns turns;
+    private final TimeSlice slice = new TimeSlice();
     private final Inbox inbox;
     private final Outbox outbox;
     private final UUID id = UUID.randomUUID();
     private final Map<Integer, ClientChannel> channels = new HashMap<>();
     private int holds;
     private int channelErrors;
-
-    /** The time that the connection has taken of its slice. */
-    private long spentNanos;
-
     private boolean isGreeted;
     private boolean isBlocked;
     private boolean isHeldByDisk;
@@ -182,7 +180,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void flush() {
-        spentNanos = 0;
+        slice.end();
         channels.values().forEach(ClientChannel::flush);
         outbox.flush();
     }
@@ -194,13 +192,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
         isRunning = true;
         try {
-            long start = services.nanos().getAsLong() - spentNanos;
+            long start = services.nanos().getAsLong();
             while (mayReceive() && receiveNext()) {
-                spentNanos = services.nanos().getAsLong() - start;
-                if (spentNanos > Turns.SLICE_NANOS && holds == 0) {
+                long now = services.nanos().getAsLong();
+                if (slice.spend(now - start)) {
                     hold();
                     turns.add(this::release);
                 }
+                start = now;
             }
         } catch (RuntimeException e) {
             LOG.error("A frame of {} could not be processed; the connection is closed", this, e);
@@ -248,7 +247,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void resume() {
         if (!isRunning) {
             keepAlive.received();
-            spentNanos = 0;
             run();
             flush();
         }

@@ -1,7 +1,6 @@
 package io.millrace.amqp.server;
 
 import io.netty.channel.EventLoop;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -11,8 +10,6 @@ import java.util.concurrent.TimeUnit;
  * loop, so any number of busy connections delay the others by one slice. Used on the event loop.
  */
 final class Turns {
-    static final long SLICE_NANOS = Duration.ofMillis(1).toNanos();
-
     private final EventLoop loop;
 
     /** At most one entry for each connection. */
