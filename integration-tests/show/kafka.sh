@@ -192,7 +192,7 @@ start_millrace() { # HEAP
 start_kafka() { # HEAP
   rm -rf "$OUT/kafka"
   printf '%s\n' process.roles=broker,controller node.id=1 controller.quorum.voters=1@127.0.0.1:7661 controller.listener.names=CONTROLLER \
-    listeners=PLAINTEXT://127.0.0.1:7660,CONTROLLER://127.0.0.1:7661 advertised.listeners=PLAINTEXT://127.0.0.1:7660 num.partitions=4 \
+    listeners=PLAINTEXT://127.0.0.1:7660,CONTROLLER://127.0.0.1:7661 advertised.listeners=PLAINTEXT://127.0.0.1:7660 \
     listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT offsets.topic.replication.factor=1 offsets.topic.num.partitions=1 "log.dirs=$OUT/kafka" > "$OUT/kafka.properties"
   K kafka.tools.StorageTool format -t "$(K kafka.tools.StorageTool random-uuid)" -c "$OUT/kafka.properties" > "$OUT/kafka.log" 2>&1 || { tail "$OUT/kafka.log"; return 1; }
   java "-Xms$1" "-Xmx$1" -cp "$TOOLS/lib/*" kafka.Kafka "$OUT/kafka.properties" > "$OUT/kafka.log" 2>&1 &
