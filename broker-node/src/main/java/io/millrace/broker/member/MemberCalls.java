@@ -164,6 +164,11 @@ final class MemberCalls implements PeerCalls {
     }
 
     @Override
+    public List<UUID> dropTopics(int shard, List<UUID> topics, long deadlineNanos) {
+        return commands.dropTopicsHere(shard, topics, deadlineNanos);
+    }
+
+    @Override
     public List<Bounds> bounds(int shard, UUID topic, Numbers wanted) {
         return commands.boundsHere(shard, topic, wanted);
     }

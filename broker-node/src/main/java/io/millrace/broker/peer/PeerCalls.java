@@ -45,6 +45,9 @@ public interface PeerCalls {
 
     CommandResult execute(int shard, ShardCommand command, long deadlineNanos);
 
+    /** Deletes rows of topics in a shard that this broker leads. Returns the topics that have more. */
+    List<UUID> dropTopics(int shard, List<UUID> topics, long deadlineNanos);
+
     List<Bounds> bounds(int shard, UUID topic, Numbers wanted);
 
     /**

@@ -35,6 +35,7 @@ import io.millrace.internal.v1.CheckReplicaPart;
 import io.millrace.internal.v1.CheckReplicaRequest;
 import io.millrace.internal.v1.CloseReplicaRequest;
 import io.millrace.internal.v1.CopyReplicaRequest;
+import io.millrace.internal.v1.DropTopicsRequest;
 import io.millrace.internal.v1.EraseStepRequest;
 import io.millrace.internal.v1.EraseStepResponse;
 import io.millrace.internal.v1.ErasedToRequest;
@@ -272,6 +273,17 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
                         .setShard(shard)
                         .setCommand(CommandCodec.encode(command))
                         .build())));
+    }
+
+    @Override
+    public List<UUID> dropTopics(int broker, int shard, List<UUID> topics, long deadlineNanos) {
+        DropTopicsRequest request = DropTopicsRequest.newBuilder()
+                .setShard(shard)
+                .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
+                .build();
+        return call(broker, deadlineNanos, stub -> stub.dropTopics(request)).getUnfinishedIdsList().stream()
+                .map(IdBytes::id)
+                .toList();
     }
 
     @Override

@@ -32,6 +32,8 @@ import io.millrace.internal.v1.CloseReplicaResponse;
 import io.millrace.internal.v1.CommandOutcome;
 import io.millrace.internal.v1.CopyReplicaRequest;
 import io.millrace.internal.v1.CopyReplicaResponse;
+import io.millrace.internal.v1.DropTopicsRequest;
+import io.millrace.internal.v1.DropTopicsResponse;
 import io.millrace.internal.v1.EndCheckpointRequest;
 import io.millrace.internal.v1.EndCheckpointResponse;
 import io.millrace.internal.v1.EraseStepRequest;
@@ -71,6 +73,7 @@ import io.millrace.replication.state.codec.CommandCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -187,6 +190,18 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
                         .asException();
             }
             return ResultCodec.encode(calls().execute(request.getShard(), command, deadline()), resource);
+        });
+    }
+
+    @Override
+    public void dropTopics(DropTopicsRequest request, StreamObserver<DropTopicsResponse> responses) {
+        answer(responses, () -> {
+            List<UUID> topics =
+                    request.getTopicIdsList().stream().map(IdBytes::id).toList();
+            DropTopicsResponse.Builder response = DropTopicsResponse.newBuilder();
+            calls().dropTopics(request.getShard(), topics, deadline())
+                    .forEach(id -> response.addUnfinishedIds(IdBytes.of(id)));
+            return response.build();
         });
     }
 

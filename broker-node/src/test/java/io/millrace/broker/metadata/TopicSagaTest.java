@@ -284,7 +284,7 @@ final class TopicSagaTest {
     @Test
     void theTopicsOfOneRequestShareLogEntries() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.raiseFormats(Formats.SECOND);
+            life.metadata.raiseFormats(Formats.THIRD);
             long deadline = System.nanoTime() + LONG_NANOS;
             int metadataEntries = life.metadataLogged.entries().size();
             int dataEntries = life.dataLogged.entries().size();
@@ -301,6 +301,7 @@ final class TopicSagaTest {
                     .containsOnly("OK");
             assertThat(life.shard.partitions()).isEmpty();
             assertThat(life.metadata.image().topics().all()).isEmpty();
+            assertThat(life.dataLogged.entries()).hasSizeLessThan(dataEntries + 5);
             assertThat(life.metadataLogged.entries()).hasSizeLessThan(metadataEntries + 20);
         }
     }
@@ -441,10 +442,11 @@ final class TopicSagaTest {
 
     /** More rows than one entry drops: here of producers, of which one entry makes many. */
     @ParameterizedTest
-    @CsvSource({"false", "true"})
-    void aLargeTopicIsDroppedInPieces(boolean isCut) {
+    @CsvSource({"false,1", "true,1", "false,3", "true,3"})
+    void aLargeTopicIsDroppedInPieces(boolean isCut, int formats) {
         int producers = 2 * ShardCommand.DropPartitions.ROWS_AT_ONCE;
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
+            first.metadata.raiseFormats(formats);
             PartitionId id =
                     new PartitionId(Objects.requireNonNull(first.create()).id(), 0);
             List<CompletableFuture<Appended>> sent = new ArrayList<>();

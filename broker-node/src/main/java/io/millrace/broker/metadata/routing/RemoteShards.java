@@ -20,6 +20,9 @@ public interface RemoteShards {
     /** Executes an idempotent command. */
     CommandResult execute(int broker, int shard, ShardCommand command, long deadlineNanos);
 
+    /** As {@link ShardCommands#dropTopics}. */
+    List<UUID> dropTopics(int broker, int shard, List<UUID> topics, long deadlineNanos);
+
     /** Runs a step of an erasure; {@code end} -1: the log end. */
     ErasedPart eraseStep(
             int broker, int shard, PartitionId id, Erasure.Target target, long from, long end, long deadlineNanos);

@@ -2,6 +2,8 @@ package io.millrace.broker.metadata.routing;
 
 import io.millrace.broker.cluster.AtLeader;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
@@ -9,12 +11,14 @@ import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.row.MembersRow;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
@@ -27,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * value.
  */
 public final class ShardCommands {
+    /** The maximum number of topics of {@link #dropTopics}. */
+    public static final int MAX_DROPPED_TOPICS = 100;
+
     /** Timeout of one attempt. A leader that does not answer must not use up the time that the next leader needs. */
     private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -101,6 +108,44 @@ public final class ShardCommands {
             groupLimit.take(shard, led, create.name(), partitions.image().dataShards());
         }
         return Waiting.await(led.execute(command, deadlineNanos), resource, deadlineNanos, nanos);
+    }
+
+    /**
+     * Deletes the partitions of topics in a shard, as far as one log entry can. Needs formats 3.
+     *
+     * @return the topics that have more rows
+     */
+    public List<UUID> dropTopics(int shard, List<UUID> topics, long deadlineNanos) {
+        return atLeader(
+                shard,
+                deadlineNanos,
+                () -> dropTopicsHere(shard, topics, deadlineNanos),
+                (others, leader) -> others.dropTopics(leader, shard, topics, attempt(deadlineNanos)));
+    }
+
+    /** As {@link #dropTopics}, on this broker, which leads the shard. */
+    public List<UUID> dropTopicsHere(int shard, List<UUID> topics, long deadlineNanos) {
+        String resource = "shard/" + shard;
+        if (topics.isEmpty() || topics.size() > MAX_DROPPED_TOPICS) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            resource,
+                            "One call deletes 1 to " + MAX_DROPPED_TOPICS + " topics, not " + topics.size() + ".")
+                    .asException();
+        }
+        int rows = ShardCommand.DropPartitions.ROWS_AT_ONCE / topics.size();
+        List<ShardCommand> drops = topics.stream()
+                .<ShardCommand>map(id -> new ShardCommand.DropPartitions(id, rows))
+                .toList();
+        List<CompletableFuture<CommandResult>> results = partitions.shard(shard).executeTogether(drops, deadlineNanos);
+        List<UUID> unfinished = new ArrayList<>();
+        for (int i = 0; i < topics.size(); i++) {
+            CommandResult result = Waiting.await(results.get(i), resource, deadlineNanos, nanos);
+            if (!(result instanceof CommandResult.PartitionsDropped dropped) || dropped.more()) {
+                unfinished.add(topics.get(i));
+            }
+        }
+        return unfinished;
     }
 
     /** Returns a group as the leader of its home shard knows it; null: there is none of that name. */

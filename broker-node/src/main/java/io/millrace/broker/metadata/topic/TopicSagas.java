@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.topic;
 
 import com.google.common.collect.Lists;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.TopicEntries;
@@ -17,8 +18,12 @@ import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,14 +42,9 @@ record TopicSagas(TopicEntries entries, ShardCommands commands, LongSupplier dea
 
     /** Creates the partitions of new or growing topics, and makes the topics LIVE. */
     List<ItemResult<Topic>> finishCreation(List<Topic> topics) {
-        Map<Integer, ItemResult<Integer>> shards = createPartitions(topics);
-        List<ItemResult<Topic>> created = ItemResult.each(topics, topic -> {
-            topic.shards()
-                    .forEach(shard ->
-                            shards.getOrDefault(shard, ItemResult.of(shard)).get());
-            attachQueues(topic);
-            return topic;
-        });
+        List<ItemResult<Topic>> created = inShards(topics, this::createPartitions).stream()
+                .map(result -> result.then(this::attachQueues))
+                .toList();
         List<ItemResult<Topic>> live = ItemResult.together(created, entries::ready);
         List<Topic> deleted = new ArrayList<>();
         for (int i = 0; i < topics.size(); i++) {
@@ -61,48 +61,68 @@ record TopicSagas(TopicEntries entries, ShardCommands commands, LongSupplier dea
             }
         }
         // Their shards may have received the deletion before the creation, and must not keep the partitions.
-        var unused = Parallel.each(deleted, this::dropPartitions);
+        var unused = inShards(deleted, this::dropPartitions);
         return live;
     }
 
-    /** Returns the result of each shard. */
-    private Map<Integer, ItemResult<Integer>> createPartitions(List<Topic> topics) {
-        Map<Integer, List<NewPartition>> byShard = new HashMap<>();
+    /** Runs a step in all shards concurrently, each with its topics. A topic fails with the first of its shards. */
+    private static List<ItemResult<Topic>> inShards(List<Topic> topics, BiConsumer<Integer, List<Topic>> step) {
+        Map<Integer, List<Topic>> byShard = new HashMap<>();
+        for (Topic topic : topics) {
+            topic.shards()
+                    .forEach(shard -> byShard.computeIfAbsent(shard, any -> new ArrayList<>())
+                            .add(topic));
+        }
+        List<Map.Entry<Integer, List<Topic>>> shards = List.copyOf(byShard.entrySet());
+        List<ItemResult<Integer>> results = Parallel.each(shards, shard -> {
+            step.accept(shard.getKey(), shard.getValue());
+            return shard.getKey();
+        });
+        Map<UUID, Fault> faults = new HashMap<>();
+        for (int i = 0; i < shards.size(); i++) {
+            Fault fault = results.get(i).fault();
+            if (fault != null) {
+                shards.get(i).getValue().forEach(topic -> faults.putIfAbsent(topic.id(), fault));
+            }
+        }
+        return topics.stream()
+                .map(topic -> {
+                    Fault fault = faults.get(topic.id());
+                    return fault == null ? ItemResult.of(topic) : ItemResult.<Topic>failed(fault);
+                })
+                .toList();
+    }
+
+    private void createPartitions(int shard, List<Topic> topics) {
+        List<NewPartition> all = new ArrayList<>();
         for (Topic topic : topics) {
             for (int number = 0; number < topic.partitions().size(); number++) {
                 for (Topic.Link link : topic.partitions().get(number).chain()) {
-                    byShard.computeIfAbsent(link.shard(), shard -> new ArrayList<>())
-                            .add(new NewPartition(
-                                    new PartitionId(topic.id(), number), link.epochBase(), link.firstOffset()));
+                    if (link.shard() == shard) {
+                        all.add(new NewPartition(
+                                new PartitionId(topic.id(), number), link.epochBase(), link.firstOffset()));
+                    }
                 }
             }
         }
-        List<Map.Entry<Integer, List<NewPartition>>> shards = List.copyOf(byShard.entrySet());
-        List<ItemResult<Integer>> results = Parallel.each(shards, shard -> {
-            for (List<NewPartition> some : Lists.partition(shard.getValue(), PARTITIONS_PER_COMMAND)) {
-                execute(shard.getKey(), new ShardCommand.CreatePartitions(some), topics.get(0));
-            }
-            return shard.getKey();
-        });
-        Map<Integer, ItemResult<Integer>> done = new HashMap<>();
-        for (int i = 0; i < shards.size(); i++) {
-            done.put(shards.get(i).getKey(), results.get(i));
+        for (List<NewPartition> some : Lists.partition(all, PARTITIONS_PER_COMMAND)) {
+            execute(shard, new ShardCommand.CreatePartitions(some), topics.get(0));
         }
-        return done;
     }
 
-    private void attachQueues(Topic topic) {
+    private Topic attachQueues(Topic topic) {
         for (QueueEntry queue : topic.queues().values()) {
             for (int shard : topic.shards()) {
                 // Partitions that have the queue already are not changed. New ones may have records already.
                 execute(shard, new OnQueue(topic.id(), OnQueue.ALL, queue.id(), new QueueChange.Attach(true)), topic);
             }
         }
+        return topic;
     }
 
     /** Deletes the partitions of topics that are DELETING, and then the topics. */
     List<ItemResult<Topic>> finishDeletion(List<Topic> topics) {
-        return ItemResult.together(Parallel.each(topics, this::dropPartitions), entries::gone).stream()
+        return ItemResult.together(inShards(topics, this::dropPartitions), entries::gone).stream()
                 .map(result -> result.then(topic -> {
                     LOG.info("Topic {} is gone, id {}", topic.qualifiedName(), topic.id());
                     return topic;
@@ -110,14 +130,27 @@ record TopicSagas(TopicEntries entries, ShardCommands commands, LongSupplier dea
                 .toList();
     }
 
-    /** Deletes the topic's partitions in several commands. After a timeout the next attempt continues from there. */
-    private Topic dropPartitions(Topic topic) {
-        for (int shard : topic.shards()) {
-            CommandResult result;
-            do {
-                result = execute(shard, new ShardCommand.DropPartitions(topic.id()), topic);
-            } while (result instanceof CommandResult.PartitionsDropped dropped && dropped.more());
+    /** Deletes the partitions of small topics together, and then what is left of the others. */
+    private void dropPartitions(int shard, List<Topic> topics) {
+        for (List<Topic> some : Lists.partition(topics, ShardCommands.MAX_DROPPED_TOPICS)) {
+            List<UUID> ids = some.stream().map(Topic::id).toList();
+            Set<UUID> unfinished = new HashSet<>(
+                    entries.metadata().image().formats() < Formats.THIRD
+                            ? ids
+                            : commands.dropTopics(shard, ids, deadlineNanos.getAsLong()));
+            List<Topic> large = some.stream()
+                    .filter(topic -> unfinished.contains(topic.id()))
+                    .toList();
+            Parallel.each(large, topic -> dropRest(shard, topic)).forEach(ItemResult::get);
         }
+    }
+
+    /** Deletes a topic's partitions in several commands. After a timeout the next attempt continues from there. */
+    private Topic dropRest(int shard, Topic topic) {
+        CommandResult result;
+        do {
+            result = execute(shard, new ShardCommand.DropPartitions(topic.id()), topic);
+        } while (result instanceof CommandResult.PartitionsDropped dropped && dropped.more());
         return topic;
     }
 
