@@ -47,7 +47,7 @@ final class TopicDefaultsTest {
     @Test
     void thePlacementIsThatOfTheRequestThenOfTheOtherTopicThenOfTheBroker() {
         assertThat(placement("a", CreateTopicRequest.newBuilder())).isEqualTo(Placement.MODULO);
-        assertThat(placement("b", CreateTopicRequest.newBuilder().setPlacement(Placement.RANGES)))
+        assertThat(placement("b", CreateTopicRequest.newBuilder().setExplicitPlacement(true)))
                 .isEqualTo(Placement.RANGES);
         assertThat(placement("c", CreateTopicRequest.newBuilder().setBeside("b")))
                 .isEqualTo(Placement.RANGES);

@@ -94,7 +94,7 @@ public final class Admin {
                 .setBeside(topic.beside())
                 .setValidateOnly(validateOnly);
         if (!topic.hasDefaultPlacement()) {
-            request.setPlacement(Wire.placement(topic.placement()));
+            request.setPlacement(Wire.placement(topic.placement())).setExplicitPlacement(true);
         }
         return Wire.topic(brokers.call(Unary.CREATE_TOPIC, request.build()).getTopic());
     }

@@ -177,11 +177,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
     /** Returns null for the default. */
     private static @Nullable Placement placement(CreateTopicRequest request) {
-        if (!request.hasPlacement()) {
-            return null;
-        }
         return switch (request.getPlacement()) {
-            case RANGES -> Placement.RANGES;
+            case RANGES -> request.getExplicitPlacement() ? Placement.RANGES : null;
             case MODULO -> Placement.MODULO;
             case CLIENT -> Placement.CLIENT;
             case UNRECOGNIZED ->
