@@ -100,7 +100,8 @@ data-directory: /var/lib/millrace
 #limits.max-response-bytes: 4MiB
 
 # Maximum size of all requests and responses that the broker holds at a time. Beyond it, flow control makes
-# clients wait. auto: a fifth of the heap, at least 16MiB.
+# clients wait. The limits for incomplete requests, parsed requests, queues and members of groups follow from
+# it. auto: a fifth of the heap, at least 16MiB.
 #limits.bytes-in-flight: auto
 
 # Maximum number of open calls (streams) on one connection.
@@ -127,7 +128,8 @@ data-directory: /var/lib/millrace
 #limits.partitions: 500000
 
 # Maximum number of groups in the cluster, divided equally among the data shards. Further groups are not
-# created. Use the same value on all brokers.
+# created. Use the same value on all brokers. A name counts once for each 249 characters. At the limit, groups
+# of Kafka clients without members and offsets are deleted.
 #limits.groups: 100000
 
 # Time without a write after which a partition deletes the state of an idempotent producer. Later batches of
@@ -158,8 +160,8 @@ data-directory: /var/lib/millrace
 #defaults.retention-bytes: 0
 
 # Port for clients that use Apache Kafka's protocol. 0: any free port. -1: none. auto: 9092 on loopback, or
-# none if that is in use, if listen.port is 0, on a secured broker, and in a cluster. Set it on all brokers of
-# a cluster or on none.
+# none if that is in use, if listen.port is 0, on a secured broker, in a cluster, and until an upgrade from
+# formats 2 is finalised. Set it on all brokers of a cluster or on none.
 #kafka.port: auto
 
 # Address that the Kafka port listens on, unless kafka.port is auto. Empty: listen.host.

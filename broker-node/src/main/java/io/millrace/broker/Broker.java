@@ -33,6 +33,7 @@ import io.millrace.broker.member.PeerReplicas;
 import io.millrace.broker.member.SecurityChoice;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.CertificateChanges;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicRetention;
 import io.millrace.broker.metadata.replica.MetadataReplica;
@@ -563,9 +564,12 @@ public final class Broker implements AutoCloseable {
         List<BrokerEntry.Listener> listeners = new ArrayList<>();
         Set<Setting<?>> installed = new HashSet<>();
         BrokerConfig decided = Security.resolved(config, around.tls().level());
+        // An upgrade alone must not take the usual port from a Kafka on the same machine.
+        boolean skipsKafka =
+                !decided.kafka().port().isRequired() && core.metadata().image().formats() < Formats.THIRD;
         for (FrontEndFactory factory : ServiceLoader.load(FrontEndFactory.class)) {
             installed.add(factory.port());
-            if (factory.isWanted(decided)) {
+            if (factory.isWanted(decided) && !(skipsKafka && factory.port().equals(Settings.KAFKA_PORT))) {
                 FrontEnd started = factory.start(decided, core, around);
                 parts.onStop("front-end", () -> started.stop(config.stopGrace()));
                 listeners.addAll(started.listeners());

@@ -158,7 +158,7 @@ public final class Settings {
             64 * GIB,
             AUTO,
             "Maximum size of all requests and responses that the broker holds at a time. Beyond it, flow control"
-                    + " makes clients wait. The limits for incomplete requests, parsed requests and queues follow from it. auto: a fifth of the heap, at least 16MiB.");
+                    + " makes clients wait. The limits for incomplete requests, parsed requests, queues and members of groups follow from it. auto: a fifth of the heap, at least 16MiB.");
     public static final Setting<Integer> MAX_CALLS = Setting.number(
             "limits.max-calls-per-connection",
             1,
@@ -203,7 +203,7 @@ public final class Settings {
             10_000_000,
             "100000",
             "Maximum number of groups in the cluster, divided equally among the data shards. Further groups are"
-                    + " not created. Use the same value on all brokers.");
+                    + " not created. Use the same value on all brokers. A name counts once for each 249 characters. At the limit, groups of Kafka clients without members and offsets are deleted.");
     public static final Setting<Duration> PRODUCER_EXPIRY = Setting.duration(
             "limits.producer-expiry",
             Duration.ofHours(1),
@@ -256,7 +256,7 @@ public final class Settings {
             65_535,
             AUTO,
             "Port for clients that use Apache Kafka's protocol. 0: any free port. -1: none. auto: 9092 on loopback, or"
-                    + " none if that is in use, if listen.port is 0, on a secured broker, and in a cluster. Set it on all"
+                    + " none if that is in use, if listen.port is 0, on a secured broker, in a cluster, and until an upgrade from formats 2 is finalised. Set it on all"
                     + " brokers of a cluster or on none.");
     public static final Setting<String> KAFKA_HOST = Setting.text(
             "kafka.host", "", "Address that the Kafka port listens on, unless kafka.port is auto. Empty: listen.host.");
