@@ -271,8 +271,8 @@ final class CoreParts {
 
     private Admission admission(ScheduledExecutorService timers) {
         BrokerConfig.Limits limits = config.limits();
-        // An eighth of the heap, if limits.bytes-in-flight has its default.
-        long queueBytes = limits.bytesInFlight() * 5 / 8;
+        // An eighth of the heap for each of the two lanes, if limits.bytes-in-flight has its default.
+        long queueBytes = limits.bytesInFlight() * 5 / 4;
         Admission admission = new Admission(limits.bytesInFlight(), queueBytes, limits.stallTime());
         long tick = Admission.TICK.toMillis();
         var unused = timers.scheduleWithFixedDelay(admission::tick, tick, tick, TimeUnit.MILLISECONDS);

@@ -404,7 +404,8 @@ public final class PartitionFeed {
         boolean couldServe = isLive
                 && !log.isClosed()
                 && !queue.settings().paused()
-                && queue.deliverable() > 0
+                && queue.wanted() > 0
+                && queue.deliverable() == queue.wanted() // waiting for memory is no fault of the queue
                 && backlog.ready(thread.nanos()) > 0;
         return watchdog.isStalled(couldServe, delivering.count(), thread.machineNanos());
     }
