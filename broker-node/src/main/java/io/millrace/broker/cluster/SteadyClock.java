@@ -1,6 +1,8 @@
 package io.millrace.broker.cluster;
 
+import com.google.common.hash.Hashing;
 import io.millrace.time.Time;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -43,13 +45,23 @@ public final class SteadyClock {
     public record Mark(
             long steadyMillis, long wallMillis, @Nullable Uptime uptime) {
         public String text() {
-            return steadyMillis + " " + wallMillis
+            String values = steadyMillis + " " + wallMillis
                     + (uptime == null ? "" : " " + uptime.boot() + " " + uptime.millis());
+            return checksum(values) + values;
+        }
+
+        /** A wrong digit could move shard time by years. */
+        private static String checksum(String values) {
+            return Hashing.crc32c().hashString(values, StandardCharsets.UTF_8) + " ";
         }
 
         /** Returns null for a damaged text. */
         public static @Nullable Mark parse(String text) {
-            List<String> words = List.of(text.strip().split(" ", -1));
+            String values = text.substring(text.indexOf(' ') + 1).strip();
+            if (!text.startsWith(checksum(values))) {
+                return null;
+            }
+            List<String> words = List.of(values.split(" ", -1));
             try {
                 return words.size() != 2 && words.size() != 4
                         ? null

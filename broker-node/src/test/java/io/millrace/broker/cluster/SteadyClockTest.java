@@ -119,6 +119,14 @@ class SteadyClockTest {
     }
 
     @Test
+    void aMarkWithAWrongDigitIsIgnored() {
+        Mark mark = new Mark(START, START + 1, null);
+        assertThat(Mark.parse(mark.text() + "\n")).isEqualTo(mark);
+        assertThat(Mark.parse(mark.text().replace(" 18", " 98"))).isNull();
+        assertThat(Mark.parse("")).isNull();
+    }
+
+    @Test
     void adoptsTheTimeOfTheClusterOnlyIfItIsFarOff() {
         assertThat(clock.read(false)).hasValue(START);
         clock.align(START - 5_000);
