@@ -119,8 +119,9 @@ final class RequestLimitsTest {
                 .hasSize(3)
                 .noneMatch(PublishResult::hasError);
 
-        ErrorDetail refusal = TestBroker.detail(failure(() -> compressing.publish(publish("sink", 18, MIB))));
-        assertThat(refusal.getCode()).isEqualTo(ErrorCode.INVALID_REQUEST);
+        StatusRuntimeException refusal = failure(() -> compressing.publish(publish("sink", 18, MIB)));
+        assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(TestBroker.detail(refusal).getMessage()).contains("larger than the maximum");
     }
 
     @Test

@@ -101,12 +101,11 @@ final class AdmittedCall<Q, A> extends RefusableCall<Q, A> {
 
     /** Ends the call because of a request that the service has not seen. */
     void refuseRequest(Fault fault) {
-        refuse(forCall(fault));
-    }
-
-    /** Ends the call with the status that gRPC itself has for a message that is too large. */
-    void refuseSize(long bytes) {
-        refuse(Status.RESOURCE_EXHAUSTED, forCall(rules.tooLarge(bytes)));
+        if (fault.detail() instanceof Fault.LimitHit limit && limit.name().equals(RequestRules.SIZE_LIMIT)) {
+            refuse(Status.RESOURCE_EXHAUSTED, forCall(fault)); // as gRPC itself does
+        } else {
+            refuse(forCall(fault));
+        }
     }
 
     /** A client applies the error of a call to all unanswered requests, and the earlier ones may have been written. */

@@ -218,9 +218,7 @@ final class InboundStream {
             throw invalid("The request has the compression flag " + flag + ", which its grpc-encoding does not allow.");
         }
         if (length > accepted.rules().maxBytes()) {
-            close();
-            accepted.refuseSize(length);
-            return false;
+            throw accepted.rules().tooLarge(length).asException();
         }
         Incoming request = new Incoming((int) length, flag == 1);
         if (length > Admission.SMALL_BYTES) {

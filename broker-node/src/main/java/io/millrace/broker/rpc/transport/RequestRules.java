@@ -31,6 +31,9 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
     /** Maximum size of a request that contains no records. */
     static final int SHORT_BYTES = 4 << 20;
 
+    /** The name of the limit in the fault of a request that is too large. */
+    static final String SIZE_LIMIT = "request bytes";
+
     /** The objects that every request causes, such as its futures and its response. */
     private static final int FIXED_BYTES = 512;
 
@@ -64,7 +67,7 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
                 "",
                 "The request is larger than the maximum of " + maxBytes
                         + " bytes for this call. Send smaller requests.",
-                new Fault.LimitHit("request bytes", maxBytes, bytes));
+                new Fault.LimitHit(SIZE_LIMIT, maxBytes, bytes));
     }
 
     /**
@@ -87,8 +90,16 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
             int copies = hasBatches() ? 1 : 3;
             return new Measure(length, FIXED_BYTES + (long) copies * length + parsed.bytes());
         } catch (IOException e) {
-            throw malformed(
-                    e, isCompressed ? " A request has at most " + maxBytes + " bytes after decompression." : "");
+            throw isCompressed && expandsTooFar(wire) ? tooLarge(maxBytes + 1L).asException() : malformed(e);
+        }
+    }
+
+    private boolean expandsTooFar(ByteBuf wire) {
+        try (InputStream stream = open(wire, true)) {
+            stream.skipNBytes(maxBytes + 1L);
+            return true;
+        } catch (IOException e) {
+            return false;
         }
     }
 
@@ -97,7 +108,7 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
         try (InputStream stream = open(wire, isCompressed)) {
             stream.readNBytes(array, 0, length);
         } catch (IOException e) {
-            throw malformed(e, "");
+            throw malformed(e);
         }
     }
 
@@ -109,7 +120,7 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
             input.enableAliasing(hasBatches() || prototype instanceof PublishRequest);
             return prototype.getParserForType().parseFrom(input);
         } catch (IOException e) {
-            throw malformed(e, "");
+            throw malformed(e);
         }
     }
 
@@ -118,9 +129,9 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
         return isCompressed ? new GZIPInputStream(bytes, 4 << 10) : bytes;
     }
 
-    private FaultException malformed(IOException cause, String hint) {
+    private FaultException malformed(IOException cause) {
         String type = prototype.getDescriptorForType().getName();
         return new FaultException(
-                Errors.invalid("", "The request is not a valid " + type + ": " + cause.getMessage() + hint), cause);
+                Errors.invalid("", "The request is not a valid " + type + ": " + cause.getMessage()), cause);
     }
 }
