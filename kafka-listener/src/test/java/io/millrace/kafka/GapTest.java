@@ -12,6 +12,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -72,6 +73,28 @@ class GapTest {
             erase(broker, 2);
             assertThat(fetch(broker, 4, 2)).containsExactly("1 to 1, a record", "2 to 2, empty");
             assertThat(fetch(broker, 11, 2)).containsExactly("2 to 2, empty");
+        }
+    }
+
+    @Test
+    void theRecordsInFrontOfGapsKeepToTheLimitOfTheResponse() throws Exception {
+        try (KafkaBroker broker = KafkaBroker.start(directory);
+                KafkaProducer<String, String> producer =
+                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+            send(producer, "v".repeat(10_000));
+            send(producer, "last");
+            erase(broker, 1);
+            ApiMessage request = Requests.request(
+                    ApiKeys.FETCH.id,
+                    "{maxBytes: 100000, topics: [{topic: 't', partitions: ["
+                            + String.join(", ", Collections.nCopies(100, "{fetchOffset: 1, partitionMaxBytes: 20000}"))
+                            + "]}]}");
+            FetchResponseData response = (FetchResponseData) Requests.ask(socket, ApiKeys.FETCH.id, (short) 4, request);
+            assertThat(response.responses().get(0).partitions().stream()
+                            .mapToInt(partition -> partition.records().sizeInBytes())
+                            .sum())
+                    .isBetween(10_000, 100_000);
         }
     }
 

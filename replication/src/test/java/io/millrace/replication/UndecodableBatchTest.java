@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compaction of batches at and beyond the limits of the decoder. Earlier releases stored such batches. */
+/** Compaction and search of batches at and beyond the limits of the decoder. Earlier releases stored such batches. */
 class UndecodableBatchTest {
     private static final Rules RULES = new Rules(0, 1_000, 1_000);
     private static final byte[] KEY = {1};
@@ -58,6 +58,19 @@ class UndecodableBatchTest {
                     .extracting(LogRecord::offset)
                     .containsExactly(1L, 2L);
             assertThat(rig.shard.offsetAtTime(P0, 2).offset()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aSearchByTimeFindsTheStartOfABatchThatCannotBeDecoded(@TempDir Path directory) throws Exception {
+        try (ShardRig rig = new ShardRig(directory).withPartitions(P0)) {
+            rig.appended(P0, batch(OTHER_KEY, null));
+            BatchBuilder builder = new BatchBuilder(0);
+            builder.append(10, KEY, new byte[6 << 20]);
+            builder.append(20, KEY, new byte[1]);
+            rig.appended(P0, builder.build(Compression.ZSTD));
+            assertThat(rig.shard.offsetAtTime(P0, 15).offset()).isEqualTo(1);
+            assertThat(rig.shard.offsetAtTime(P0, 21).offset()).isEqualTo(3);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.kafka.api;
 
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.fetch.FetchAnswer;
@@ -48,6 +49,33 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
      */
     private record Wanted(FetchTopic topic, FetchPartition partition, long offset, short error) {}
 
+    /**
+     * The memory of the batches that a response repeats in front of gaps. It is one grant, because small grants are
+     * released before the client has read them.
+     */
+    private static final class GapMemory {
+        private final Admission admission;
+        private final Call call;
+        private final long maxBytes;
+        private @Nullable Grant grant;
+
+        /** @param maxBytes only the first reservation may exceed it */
+        private GapMemory(Admission admission, Call call, long maxBytes) {
+            this.admission = admission;
+            this.call = call;
+            this.maxBytes = maxBytes;
+        }
+
+        private boolean reserve(int bytes) {
+            if (grant != null) {
+                long total = grant.bytes() + bytes;
+                return total <= maxBytes && grant.tryResize(total);
+            }
+            grant = admission.tryAdmit(call.caller(), Lane.READ, bytes);
+            return grant != null && call.held().add(grant);
+        }
+    }
+
     @Override
     public CompletableFuture<FetchResponseData> answer(FetchRequestData request, Call call) {
         if (request.replicaId() >= 0 || request.replicaState().replicaId() >= 0) {
@@ -77,7 +105,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                                 request.maxWaitMs(), core.requestTimeout().toMillis())));
         return waited(call, query)
                 .thenCompose(session -> read(call, session, maxBytes))
-                .thenApply(result -> response(call, all, read, result));
+                .thenApply(result -> response(call, all, read, result, maxBytes));
     }
 
     /** Returns the partitions that one fetch reads. Of too many, each fetch reads other ones. */
@@ -141,7 +169,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                         core.reads());
     }
 
-    private FetchResponseData response(Call call, List<Wanted> all, List<Wanted> read, FetchResult result) {
+    private FetchResponseData response(
+            Call call, List<Wanted> all, List<Wanted> read, FetchResult result, int maxBytes) {
+        GapMemory memory = new GapMemory(core.core().admission(), call, maxBytes - result.bytes());
         // By identity: the hash code of a topic includes all its partitions.
         IdentityHashMap<Wanted, FetchAnswer> answers = new IdentityHashMap<>();
         result.answers().forEach(answer -> answers.put(read.get(answer.part()), answer));
@@ -154,12 +184,12 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                 response.responses().add(made);
                 return made;
             });
-            topic.partitions().add(partition(call, wanted, answers.get(wanted)));
+            topic.partitions().add(partition(call, wanted, answers.get(wanted), memory));
         }
         return response;
     }
 
-    private PartitionData partition(Call call, Wanted wanted, @Nullable FetchAnswer answer) {
+    private PartitionData partition(Call call, Wanted wanted, @Nullable FetchAnswer answer, GapMemory memory) {
         PartitionData data = new PartitionData()
                 .setPartitionIndex(wanted.partition().partition())
                 .setErrorCode(wanted.error())
@@ -193,12 +223,12 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                                 wanted.partition().fetchOffset(),
                                 records.nextOffset());
             }
-            data.setRecords(isGap ? gap(call, wanted, records) : KafkaRecords.of(records.batches()));
+            data.setRecords(isGap ? gap(call, wanted, records, memory) : KafkaRecords.of(records.batches()));
         }
         return data;
     }
 
-    private BaseRecords gap(Call call, Wanted wanted, FetchAnswer.Records records) {
+    private BaseRecords gap(Call call, Wanted wanted, FetchAnswer.Records records, GapMemory memory) {
         long last = records.nextOffset() - 1;
         int epoch = records.status().leaderEpoch();
         if (call.version() > TrailingGap.LAST_VERSION_THAT_NEEDS_A_RECORD) {
@@ -212,10 +242,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                             null,
                             wanted.topic().topic(),
                             wanted.partition().partition());
-            return TrailingGap.afterLastBatch(place, wanted.offset(), last, epoch, bytes -> {
-                Grant grant = core.core().admission().tryAdmit(call.caller(), Lane.READ, bytes);
-                return grant != null && call.held().add(grant);
-            });
+            return TrailingGap.afterLastBatch(place, wanted.offset(), last, epoch, memory::reserve);
         } catch (FaultException e) {
             return KafkaRecords.gap(wanted.offset(), last, epoch); // the last batch cannot be read
         }

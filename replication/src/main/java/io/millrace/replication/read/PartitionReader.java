@@ -274,12 +274,11 @@ public final class PartitionReader {
                 return Decompression.streamed(batch, limits -> first(batch, timestamp, limits))
                         .orElse(null);
             } catch (InvalidBatchException e) {
-                throw Fault.of(
-                                ErrorCode.CORRUPT,
-                                resource,
-                                "the records of a batch cannot be decoded: " + e.getMessage(),
-                                new Fault.CorruptRange(header.baseOffset(), header.lastOffset() + 1))
-                        .asException();
+                // An earlier release stored the batch without validation. Its start skips no record of that time.
+                return new OffsetAtTime(
+                        Math.max(header.baseOffset(), partition.logStart()),
+                        header.maxTimestamp(),
+                        header.partitionLeaderEpoch());
             }
         }
 
