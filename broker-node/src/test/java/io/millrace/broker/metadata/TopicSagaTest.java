@@ -18,6 +18,7 @@ import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.replica.SharedChanges;
+import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
@@ -371,6 +372,23 @@ final class TopicSagaTest {
             List<Topic> topics = next.metadata.image().topics().all();
             assertThat(topics).allMatch(topic -> topic.state() == Topic.State.LIVE);
             assertThat(next.shard.partitions()).hasSize(2 * topics.size());
+        }
+    }
+
+    @Test
+    void aLateConfirmationDoesNotCoverPartitionsThatWereAddedSince() {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.metadata.raiseFormats(Formats.THIRD);
+            Topic created = Objects.requireNonNull(life.create());
+            TopicEntries entries = new TopicEntries(life.metadata);
+            // A request for more partitions fails after its first step, while an earlier saga sends its last step.
+            entries.addPartitions(List.of(new TopicEntries.Growth(created, 7, Map.of())))
+                    .forEach(ItemResult::get);
+            entries.ready(List.of(created)).forEach(ItemResult::get);
+
+            assertThat(life.topics.reconcile(LONG_NANOS)).isZero();
+            assertThat(life.shard.partitions()).hasSize(7);
+            assertThat(life.metadata.image().topics().all()).noneMatch(Topic::isGrowing);
         }
     }
 

@@ -85,6 +85,20 @@ public final class TopicChanges {
         return new Outcome.Changed(image.withTopic(topic.growing(all)), -1);
     }
 
+    /**
+     * As {@link ClusterImage#ready}, but without an effect if partitions were added since the confirmed ones.
+     *
+     * @param created the number of partitions that the shards have created; 0: all
+     */
+    public static Outcome ready(ClusterImage image, UUID id, int created) {
+        Topic topic = image.topic(id);
+        boolean isOutdated = topic != null
+                && topic.state() == Topic.State.LIVE
+                && created > 0
+                && created < topic.partitions().size();
+        return isOutdated ? new Outcome.Unchanged() : image.ready(id);
+    }
+
     private static @Nullable String refusal(Topic topic, int count, int formats) {
         int before = topic.partitions().size();
         if (topic.state() == Topic.State.CREATING) {

@@ -140,7 +140,11 @@ final class EntryDecision {
             case REGISTER_BROKER ->
                 image.register(MetadataCodec.broker(entry.getRegisterBroker().getBroker()));
             case CREATE_TOPIC -> image.create(MetadataCodec.newTopic(entry.getCreateTopic()));
-            case TOPIC_READY -> image.ready(IdBytes.id(entry.getTopicReady().getTopicId()));
+            case TOPIC_READY ->
+                TopicChanges.ready(
+                        image,
+                        IdBytes.id(entry.getTopicReady().getTopicId()),
+                        entry.getTopicReady().getPartitions());
             case DELETE_TOPIC -> image.delete(IdBytes.id(entry.getDeleteTopic().getTopicId()));
             case TOPIC_GONE -> image.gone(IdBytes.id(entry.getTopicGone().getTopicId()));
             case ALTER_TOPIC -> alter(image, entry.getAlterTopic());

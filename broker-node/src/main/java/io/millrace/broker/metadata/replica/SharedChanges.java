@@ -20,10 +20,12 @@ import java.util.concurrent.Executor;
  * {@link io.millrace.error.FaultException}. Every change can be retried.
  */
 public final class SharedChanges {
+    private final MetadataShard metadata;
     private final CommandQueue commands;
 
     /** @param calls runs calls that block, one at a time */
     public SharedChanges(MetadataShard metadata, Executor calls) {
+        this.metadata = metadata;
         this.commands = new CommandQueue(
                 entry -> CompletableFuture.completedFuture(results(metadata.shown(asList(entry)))),
                 calls,
@@ -61,9 +63,10 @@ public final class SharedChanges {
                 .build());
     }
 
-    /** Confirms that the shards have created the partitions of a topic. */
+    /** Confirms that the shards have created the only partition of a declared topic. */
     public CompletableFuture<MetadataChange> ready(UUID topic) {
-        return commands.add(TopicEntries.readyCommand(topic).build());
+        return commands.add(
+                TopicEntries.readyCommand(topic, 1, metadata.image().formats()).build());
     }
 
     /** Confirms that the shards have deleted the partitions of a topic. */

@@ -53,11 +53,18 @@ public record TopicEntries(MetadataShard metadata) {
 
     /** Confirms that the shards have created the partitions. */
     public List<ItemResult<Topic>> ready(List<Topic> topics) {
-        return change(topics, topic -> readyCommand(topic.id()));
+        return change(
+                topics,
+                topic -> readyCommand(
+                        topic.id(), topic.partitions().size(), metadata.image().formats()));
     }
 
-    static MetadataEntry.Builder readyCommand(UUID topic) {
-        return MetadataEntry.newBuilder().setTopicReady(TopicReady.newBuilder().setTopicId(IdBytes.of(topic)));
+    /** @param created the number of partitions that the shards have created */
+    static MetadataEntry.Builder readyCommand(UUID topic, int created, int formats) {
+        return MetadataEntry.newBuilder()
+                .setTopicReady(TopicReady.newBuilder()
+                        .setTopicId(IdBytes.of(topic))
+                        .setPartitions(formats < Formats.THIRD ? 0 : created));
     }
 
     public List<ItemResult<Topic>> delete(List<Topic> topics) {
