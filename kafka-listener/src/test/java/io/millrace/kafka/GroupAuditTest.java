@@ -32,13 +32,25 @@ class GroupAuditTest {
             ask(kafka, ApiKeys.OFFSET_COMMIT, 9, "{groupId: 'own', topics: [{name: 'read', partitions: [{}]}]}");
             ask(kafka, ApiKeys.OFFSET_FETCH, 7, "{groupId: 'own', topics: [{name: 'seen', partitionIndexes: [0]}]}");
 
+            // A member that is removed because its right has ended is refused, too.
+            var rule = SecuredKafka.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "ended");
+            secured.access.addRules(List.of(rule));
+            var unused = kafka.join("ended", new byte[0]);
+            secured.access.removeRules(List.of(rule));
+
             await().atMost(Duration.ofSeconds(30))
                     .untilAsserted(() -> assertThat(String.join(
                                     "\n",
                                     Files.readAllLines(directory.resolve("data/audit.log")).stream()
                                             .filter(line -> line.contains("refused"))
                                             .toList()))
-                            .contains("group/found", "group/cleared", "group/moved", "topic/read", "topic/seen"));
+                            .contains(
+                                    "group/found",
+                                    "group/cleared",
+                                    "group/moved",
+                                    "topic/read",
+                                    "topic/seen",
+                                    "group/ended"));
         }
     }
 

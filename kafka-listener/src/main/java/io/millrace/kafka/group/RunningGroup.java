@@ -166,7 +166,8 @@ final class RunningGroup {
             ConnectionLogin login = one.getValue();
             if (login.isRevoked()
                     || !login.caller()
-                            .may(Operation.READ, Resource.group(opened.name().name()))) {
+                            .mayOrReport(
+                                    Operation.READ, Resource.group(opened.name().name()))) {
                 LOG.info(
                         "Member {} leaves group {}: user {} may not read in it any more",
                         one.getKey(),

@@ -150,8 +150,8 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
     public boolean isAllowed() {
         String name = group;
         return !caller.isRevoked(wallClock.millis())
-                && (name == null || caller.may(Operation.READ, Resource.group(name)))
-                && topics.stream().allMatch(topic -> caller.may(Operation.READ, Resource.topic(topic)));
+                && (name == null || caller.mayOrReport(Operation.READ, Resource.group(name)))
+                && topics.stream().allMatch(topic -> caller.mayOrReport(Operation.READ, Resource.topic(topic)));
     }
 
     @Override
