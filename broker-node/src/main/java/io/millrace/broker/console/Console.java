@@ -192,10 +192,10 @@ public final class Console implements Consumer<HttpCall> {
         Metadata headers = new Metadata();
         headers.put(FORWARD, "true"); // a browser can reach only this broker
         headers.put(Transport.CONSOLE, consoleKey);
-        then(
-                exchange,
-                requests.read(exchange, caller, lacksLogin, method.request()),
-                request -> new JsonCall(exchange, method, caller, broker, shared).start(request, headers));
+        then(exchange, requests.read(exchange, caller, lacksLogin, method.request()), request -> {
+            sessions.requireValid(caller); // the client decides how long its body takes
+            new JsonCall(exchange, method, caller, broker, shared).start(request, headers);
+        });
     }
 
     /** Continues with the result of a step, or answers with the failure of either. */

@@ -147,9 +147,10 @@ public final class Callers implements ServerInterceptor {
         Context context =
                 Origin.in(Context.current().withValue(KEY, caller), caller, headers.get(Origin.AUTHORIZATION));
         ServerCall.Listener<Q> listener = Contexts.interceptCall(context, call, headers, next);
-        return caller.user().isEmpty() || call.getMethodDescriptor().getType() == MethodType.UNARY
+        boolean isUnary = call.getMethodDescriptor().getType() == MethodType.UNARY;
+        return caller.user().isEmpty()
                 ? listener
-                : followed(new OpenStream(caller, login, CallReset.ofCurrentCall()), listener);
+                : followed(new OpenStream(caller, login, CallReset.ofCurrentCall()), isUnary, listener);
     }
 
     /** Returns the refusal of a call without a login. */
@@ -199,15 +200,24 @@ public final class Callers implements ServerInterceptor {
     }
 
     /**
-     * A stream that ends with the login of its client.
+     * A stream that ends with the login of its client. A unary call is one until its request has arrived, since the
+     * client can delay that for any time.
      *
      * @param login the client's value for its login; null: it has sent none
      */
     private record OpenStream(Caller caller, @Nullable String login, CallReset call) {}
 
-    private <Q> ServerCall.Listener<Q> followed(OpenStream stream, ServerCall.Listener<Q> listener) {
+    private <Q> ServerCall.Listener<Q> followed(OpenStream stream, boolean isUnary, ServerCall.Listener<Q> listener) {
         streams.add(stream);
         return new SimpleForwardingServerCallListener<>(listener) {
+            @Override
+            public void onHalfClose() {
+                if (isUnary) {
+                    streams.remove(stream); // its handler runs now, and may end the login itself
+                }
+                super.onHalfClose();
+            }
+
             @Override
             public void onCancel() {
                 streams.remove(stream);
