@@ -112,7 +112,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     public void listUnreadyClients(
             ListUnreadyClientsRequest request, StreamObserver<ListUnreadyClientsResponse> observer) {
         Unary.answer(observer, errors, () -> {
-            Callers.current().require(Operation.ALTER, Resource.CLUSTER);
+            Callers.current().check(Operation.ALTER, Resource.CLUSTER);
             return AccessWire.unready(unready.look());
         });
     }
