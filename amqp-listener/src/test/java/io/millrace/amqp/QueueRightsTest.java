@@ -10,8 +10,12 @@ import io.millrace.client.Access.Kind;
 import io.millrace.client.Access.Operation;
 import io.millrace.client.Access.Rule;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.QueueLimits;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.Queues;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -74,6 +78,53 @@ final class QueueRightsTest {
                             .explain("bob", Operation.WRITE, Kind.TOPIC, topic)
                             .isAllowed())
                     .isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("names")
+    void aDenialProtectsTheTopicOfADeletedQueue(String name) throws Exception {
+        String queue = "old" + name.substring(0, name.length() - 3);
+        String user = "reader" + queue.length();
+        secured.user(user, false);
+        secured.access.addRules(List.of(
+                new Rule(false, "user:" + user, "", Kind.TOPIC, "", true, Operation.READ),
+                new Rule(false, "user:" + user, "", Kind.QUEUE, "", true, Operation.READ)));
+        var unused = ann.createChannel().queueDeclare(queue, true, false, false, Map.of());
+        try (MillraceClient client = secured.connect("default", "")) {
+            String topic = client.queues().describe(queue).queue().topic();
+            client.queues().delete(queue, true);
+            assertThat(secured.access
+                            .explain(user, Operation.READ, Kind.TOPIC, topic)
+                            .isAllowed())
+                    .isTrue();
+            secured.access.addRules(
+                    List.of(new Rule(true, "user:" + user, "", Kind.QUEUE, queue, false, Operation.READ)));
+            assertThat(secured.access
+                            .explain(user, Operation.READ, Kind.TOPIC, topic)
+                            .isAllowed())
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void sendingMessagesToTheDeadLetterExchangeNeedsTheRightToReadThem() throws Exception {
+        var unused = ann.createChannel()
+                .queueDeclare("wages", true, false, false, Map.of("x-dead-letter-exchange", "amq.fanout"));
+        secured.user("ops", false);
+        secured.access.addRules(List.of(SecuredAmqp.rule("ops", Operation.ALTER, Kind.QUEUE, "wages")));
+        try (MillraceClient ops = secured.connect("default", secured.token("ops"))) {
+            Queues queues = ops.queues();
+            QueueSettings settings = queues.describe("wages").queue().settings();
+            QueueSettings expiring = settings.withLimits(new QueueLimits(Duration.ofMillis(1), 0, 0, false));
+            assertThatThrownBy(() -> queues.alter("wages", expiring)).hasMessageContaining("lacks the right READ");
+            assertThat(queues.alter("wages", settings.withPaused(true))
+                            .settings()
+                            .paused())
+                    .isTrue();
+
+            secured.access.addRules(List.of(SecuredAmqp.rule("ops", Operation.READ, Kind.QUEUE, "wages")));
+            assertThat(queues.alter("wages", expiring).settings()).isEqualTo(expiring);
         }
     }
 

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Decides what the users of a cluster may do, by the newest users and rules. Thread safe.
  *
  * @param image the newest users and rules
- * @param storedQueues returns the queues for whose messages the broker has created a topic; empty for other topics
+ * @param storedQueues returns the queues for whose messages the broker has created a topic; empty for other topics.
+ *     The name of {@link Resource#EVERY_QUEUE} stands for an unknown queue: a rule that denies any queue then applies
  * @param audit receives refusals and changes
  */
 public record Access(Supplier<AccessImage> image, Function<QualifiedName, List<String>> storedQueues, Audit audit) {
@@ -50,7 +51,8 @@ public record Access(Supplier<AccessImage> image, Function<QualifiedName, List<S
         for (String queue : storedQueues.apply(caller.qualify(resource.name()))) {
             Decision onQueue = current.rules()
                     .decide(subjects, caller.address(), operation.onQueue(), caller.namespace(), Resource.queue(queue));
-            if (!onQueue.isAllowed() && (onQueue.decisive() != null || !namesStorage(decision.decisive()))) {
+            boolean needsRule = !namesStorage(decision.decisive()) && !queue.equals(Resource.EVERY_QUEUE.name());
+            if (!onQueue.isAllowed() && (onQueue.decisive() != null || needsRule)) {
                 return onQueue;
             }
         }

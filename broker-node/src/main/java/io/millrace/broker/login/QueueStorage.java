@@ -1,6 +1,7 @@
 package io.millrace.broker.login;
 
 import io.millrace.broker.access.Access;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.QualifiedName;
@@ -32,7 +33,11 @@ public record QueueStorage(Supplier<ClusterImage> image) {
         List<String> own = topic.queues().keySet().stream()
                 .filter(queue -> isReadable(queue, readable))
                 .toList();
-        return own.isEmpty() ? List.of(readable) : own;
+        if (!own.isEmpty()) {
+            return own;
+        }
+        boolean mayHaveHadOtherName = readable.contains("-") || readable.length() == MAX_READABLE;
+        return mayHaveHadOtherName ? List.of(readable, Resource.EVERY_QUEUE.name()) : List.of(readable);
     }
 
     private static boolean isReadable(String queue, String readable) {

@@ -57,6 +57,9 @@ public record QueueAdmin(
     private static final long LONGEST_MILLIS = 12 * 3_600_000L;
     private static final int FARTHEST_AHEAD = 100_000;
 
+    /** The AMQP listener stores a queue's dead-letter exchange as this setting of its topic. */
+    private static final String DEAD_LETTER_EXCHANGE = "amqp.argument.x-dead-letter-exchange";
+
     /** A queue and its topic. */
     public record Named(Topic topic, QueueEntry queue) {
         public QualifiedName qualifiedName() {
@@ -165,7 +168,7 @@ public record QueueAdmin(
         requireTarget(caller, settings);
         throwIf(fault(name, settings));
         checkDeadLetters(caller, known.topic().name(), name, settings);
-        if (movesOtherRecords(known.queue().settings(), settings)) {
+        if (movesOtherRecords(known, settings)) {
             caller.require(Operation.READ, Resource.queue(name));
         }
         if (settings.leaseMillis() != known.queue().settings().leaseMillis()) {
@@ -179,12 +182,18 @@ public record QueueAdmin(
         return get(caller, name);
     }
 
-    /** Whether a change decides which messages are copied to a dead-letter topic, or to which one. */
-    private static boolean movesOtherRecords(Settings before, Settings after) {
-        return !after.deadLetterTopic().isEmpty()
+    /** Whether a change decides which messages are copied as dead letters, or where to. */
+    private static boolean movesOtherRecords(Named known, Settings after) {
+        Settings before = known.queue().settings();
+        return copiesDead(known.topic(), after)
                 && (!after.deadLetterTopic().equals(before.deadLetterTopic())
                         || !after.limits().equals(before.limits())
                         || after.maxFailures() != before.maxFailures());
+    }
+
+    /** Whether a queue copies its dead messages to a topic, or to an AMQP exchange. */
+    private static boolean copiesDead(Topic topic, Settings settings) {
+        return !settings.deadLetterTopic().isEmpty() || topic.foreignConfig().containsKey(DEAD_LETTER_EXCHANGE);
     }
 
     private static void requireTarget(Caller caller, Settings settings) {
