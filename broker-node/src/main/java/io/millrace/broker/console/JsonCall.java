@@ -50,6 +50,10 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
 
     private static final int LARGE_BYTES = 1 << 20;
 
+    /** The largest response. Its copies must fit into the heap beside those of the read that produced it. */
+    private static final int MAX_RESPONSE_BYTES =
+            (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
+
     private final HttpCall exchange;
     private final JsonCalls.Method method;
     private final Caller caller;
@@ -78,6 +82,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
                 CallOptions.DEFAULT
                         .withCallCredentials(Origin.of(caller))
                         .withExecutor(shared.executor())
+                        .withMaxInboundMessageSize(MAX_RESPONSE_BYTES)
                         .withDeadlineAfter(SECONDS, TimeUnit.SECONDS));
     }
 
@@ -192,6 +197,13 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
 
     private static ErrorDetail detail(Status status, Metadata trailers) {
         byte[] detail = trailers.get(DETAIL);
+        if (detail == null && String.valueOf(status.getDescription()).contains("exceeds maximum size")) {
+            return JsonAnswers.error(
+                    ErrorCode.BATCH_TOO_LARGE,
+                    "The response is larger than the " + MAX_RESPONSE_BYTES
+                            + " bytes that this broker prints as JSON: an eighth of its heap, and at most 64 MiB."
+                            + " Use gRPC, or request less.");
+        }
         if (detail == null) {
             return JsonAnswers.error(
                     ErrorCode.SHARD_UNAVAILABLE, "The broker did not answer: " + status + ". Try again.");

@@ -12,8 +12,10 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchHeader;
+import io.millrace.record.BatchReader;
 import io.millrace.record.BatchValidator;
 import io.millrace.record.BatchValidator.Timestamps;
+import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.Appended;
@@ -59,6 +61,12 @@ public record Appends(
      * uncompressed if it removes a message from it.
      */
     private static final int DEDUPLICATED_BYTES = 16 << 20;
+
+    /**
+     * The memory that a reader of a snappy batch may need. Each reader holds a whole block on the heap beside its
+     * records, and librdkafka writes a batch as one block.
+     */
+    private static final long SNAPPY_READER_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
     /**
      * A batch as a front-end received it: not verified yet.
@@ -263,6 +271,12 @@ public record Appends(
         boolean hasIds = config.idWindowMillis() != 0;
         DecodeLimits allowed = hasIds ? limits.upTo(Math.max(DEDUPLICATED_BYTES, config.maxBatchBytes())) : limits;
         ByteBuffer batch = received.batch();
+        if (header.compression() == Compression.SNAPPY
+                && BatchReader.memoryBytes(batch, batch.position(), allowed) > SNAPPY_READER_BYTES) {
+            throw new InvalidBatchException(
+                    ErrorCode.BATCH_EXPANDS_TOO_FAR,
+                    "A snappy block needs more than " + SNAPPY_READER_BYTES + " bytes, an eighth of the broker's heap");
+        }
         Timestamps timestamps = BatchValidator.verifyRecords(batch, header, allowed);
         if (config.timestamps() == TopicConfig.Timestamps.LOG_APPEND_TIME) {
             batch = copy(batch);
