@@ -25,6 +25,9 @@ public final class SteadyClock {
     /** Smaller differences between two clocks are errors of measurement. */
     private static final long TOLERANCE_MILLIS = 2_000;
 
+    private static final long MAX_READING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final int MAX_ATTEMPTS = 5;
+
     private final Time time;
     private final Supplier<@Nullable Uptime> uptime;
     private final @Nullable Mark stored;
@@ -74,6 +77,14 @@ public final class SteadyClock {
             }
         }
 
+        /**
+         * Returns the time since this mark by the wall clock. A wall clock that was behind the steady clock may have
+         * been corrected since. The outage is then the shorter of the two possible ones, so nothing expires early.
+         */
+        private long outageUntil(long wallNow) {
+            return Math.max(0, wallNow - (wallNow >= steadyMillis ? Math.max(steadyMillis, wallMillis) : wallMillis));
+        }
+
         /** Whether the wall clock was set, or the steady clock corrected, since an earlier mark. */
         public boolean isShiftedFrom(Mark earlier) {
             return Math.abs(wallMillis - steadyMillis - (earlier.wallMillis - earlier.steadyMillis)) > TOLERANCE_MILLIS;
@@ -97,9 +108,15 @@ public final class SteadyClock {
      * @param isWallSteady the wall clock has not jumped for a minute
      */
     public OptionalLong read(boolean isWallSteady) {
-        long nanos = time.nanos();
-        long wall = time.millis();
-        Uptime up = uptime.get();
+        long nanos;
+        long wall;
+        Uptime up;
+        int attempts = 0;
+        do { // a pause between the readings would count twice: once for each clock
+            nanos = time.nanos();
+            wall = time.millis();
+            up = uptime.get();
+        } while (time.nanos() - nanos > MAX_READING_NANOS && ++attempts < MAX_ATTEMPTS);
         long now = continued(nanos, up);
         if (!isSettled) {
             now = Math.max(now, afterOutage(wall, up, isWallSteady));
@@ -129,7 +146,7 @@ public final class SteadyClock {
             isSettled = true;
             return lastRunMillis + measured;
         }
-        long byWall = stored == null ? wall : lastRunMillis + Math.max(0, wall - stored.wallMillis());
+        long byWall = stored == null ? wall : lastRunMillis + stored.outageUntil(wall);
         isSettled = lastRunMillis == 0
                 || isWallSteady
                 || (stored != null && up != null && up.millis() >= CORRECTION_MILLIS);

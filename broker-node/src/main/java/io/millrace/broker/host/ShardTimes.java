@@ -62,10 +62,14 @@ public final class ShardTimes {
         this.wallClock = time;
         this.others = others;
         this.directory = directory;
-        long lastEntryMillis = directory.hadShards()
-                ? shards.shards().stream().mapToLong(Shard::nowMillis).max().orElse(0)
-                : 0;
-        this.steady = new SteadyClock(time, uptime, directory.clock(), lastEntryMillis);
+        this.steady = new SteadyClock(time, uptime, directory.clock(), directory.hadShards() ? lastEntryMillis() : 0);
+    }
+
+    /** Ignores the current time of shards, since one without entries has that of the wall clock. */
+    private long lastEntryMillis() {
+        return TimeUnit.MICROSECONDS.toMillis(shards.shards().stream()
+                .mapToLong(shard -> shard.stats().shardTimeMicros())
+                .reduce(0, Math::max));
     }
 
     /** Runs once a second. */

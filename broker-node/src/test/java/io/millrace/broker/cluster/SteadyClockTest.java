@@ -8,6 +8,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -90,6 +93,30 @@ class SteadyClockTest {
         wall -= DAY;
         reboot(3 * MINUTE);
         assertThat(clock.read(false)).hasValue(START + 3 * MINUTE);
+    }
+
+    @Test
+    void aRebootThatCorrectsAClockThatWasBehindIsNoLongOutage() {
+        assertThat(clock.read(false)).hasValue(START);
+        wall -= 365 * DAY;
+        reboot(365 * DAY + 3 * MINUTE);
+        assertThat(clock.read(true)).hasValue(START + 3 * MINUTE);
+    }
+
+    @Test
+    void aPauseWithinAReadingCountsOnce() {
+        Deque<Long> pauses = new ArrayDeque<>(List.of(0L, 30 * MINUTE));
+        clock = new SteadyClock(
+                Time.of(() -> Instant.ofEpochMilli(wall), () -> nanos),
+                () -> {
+                    pass(pauses.isEmpty() ? 0 : pauses.remove());
+                    return uptime;
+                },
+                null,
+                0);
+        assertThat(clock.read(false)).hasValue(START);
+        assertThat(clock.read(false)).hasValue(START + 30 * MINUTE);
+        assertThat(clock.read(false)).hasValue(START + 30 * MINUTE);
     }
 
     @Test

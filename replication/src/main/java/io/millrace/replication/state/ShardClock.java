@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * monotonic clock does. Thread safe.
  *
  * <p>T starts at the last T, whatever the wall clock says: a wrong wall clock would let all records expire,
- * permanently. Only a shard without entries takes its first T from the wall clock.
+ * permanently. Only a replica without entries takes its first T from the wall clock. That is a guess, which the first
+ * entry of an earlier leader or the time of a majority replaces.
  *
  * <p>A follower receives each T as it applies entries. When it becomes leader, it starts from the larger of two times:
  * the last T, and the T that it received plus the time since then by its own monotonic clock. So T may be late, but is
@@ -23,8 +24,12 @@ public final class ShardClock {
 
     private final LongSupplier nanos;
     private final long beginMicros;
-    /** Difference between T and the monotonic clock, in microseconds. It never falls. */
+    private final long firstMicros;
+
+    /** Difference between T and the monotonic clock, in microseconds. It falls only when a guess is replaced. */
     private final AtomicLong ahead;
+
+    private volatile boolean isGuess;
 
     /** The last T that was written before this process started; unknown until there is a leader. */
     private final AtomicLong beganMicros = new AtomicLong(Long.MAX_VALUE);
@@ -53,6 +58,8 @@ public final class ShardClock {
     public ShardClock(long lastMicros, long firstMicros, LongSupplier nanos) {
         this.nanos = nanos;
         this.beginMicros = Math.floorDiv(nanos.getAsLong(), 1000L);
+        this.firstMicros = firstMicros;
+        this.isGuess = lastMicros <= 0;
         this.ahead = new AtomicLong((lastMicros > 0 ? lastMicros : firstMicros) - elapsedMicros());
     }
 
@@ -61,12 +68,34 @@ public final class ShardClock {
         return ahead.get() + elapsedMicros();
     }
 
+    /** Returns the T of a new entry. A guess is final from now on, since later entries must not have a lower T. */
+    public long stamp() {
+        if (isGuess) {
+            synchronized (this) {
+                isGuess = false;
+            }
+        }
+        return now();
+    }
+
     /** Advances T to at least that of an entry, or to a time that a majority of clocks confirms. */
     public void heard(long timeMicros) {
+        if (isGuess && timeMicros > 0) {
+            // No entry of this replica is older than its first T.
+            endGuess(timeMicros, firstMicros);
+        }
         long elapsed = elapsedMicros();
         if (timeMicros > ahead.get() + elapsed) {
             ahead.accumulateAndGet(timeMicros - elapsed, Math::max);
         }
+    }
+
+    /** Replaces the guess by a known time, if it is clearly ahead of that. */
+    private synchronized void endGuess(long knownMicros, long guessedMicros) {
+        if (isGuess && guessedMicros - knownMicros > TOLERANCE_MICROS) {
+            ahead.set(knownMicros - elapsedMicros());
+        }
+        isGuess = false;
     }
 
     /** Records the T at which the first known leader continues. Only the first call counts. */
@@ -79,6 +108,9 @@ public final class ShardClock {
      * broker ran.
      */
     public void reached(long wallMicros) {
+        if (isGuess) {
+            endGuess(wallMicros, now());
+        }
         long now = now();
         caughtUp.compareAndSet(null, new CatchUp(now, Math.max(now, wallMicros)));
         heard(wallMicros);

@@ -358,7 +358,7 @@ public final class ShardWriter {
     private void propose() throws InterruptedException {
         long now = nanoTime.getAsLong();
         clock.heard(machine.timeMicros());
-        EntryDraft entry = new EntryDraft(term, nextSeq, clock.now());
+        EntryDraft entry = new EntryDraft(term, nextSeq, clock.stamp());
         applied.refresh();
         try {
             fill(entry);

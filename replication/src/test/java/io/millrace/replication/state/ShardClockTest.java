@@ -66,6 +66,30 @@ class ShardClockTest {
     }
 
     @Test
+    void anEmptyReplicaDropsTheTimeOfAWallClockThatIsAhead() {
+        long day = Duration.ofDays(1).toNanos() / 1_000;
+        ShardClock refilled = new ShardClock(0, 365 * day, time);
+        refilled.heard(0);
+        refilled.heard(day);
+        assertThat(refilled.now()).isEqualTo(day);
+
+        ShardClock unused = new ShardClock(0, 365 * day, time);
+        unused.reached(2 * day);
+        unused.heard(day);
+        assertThat(unused.now()).isEqualTo(2 * day);
+    }
+
+    @Test
+    void anEmptyReplicaKeepsTheTimeOfItsOwnEntries() {
+        ShardClock clock = new ShardClock(0, 1000, time);
+        long written = clock.stamp();
+        time.advance(Duration.ofMinutes(1));
+        clock.reached(written);
+        clock.heard(written);
+        assertThat(clock.now()).isEqualTo(written + 60_000_000);
+    }
+
+    @Test
     void jumpsToWhatItHeardButNotBack() {
         ShardClock clock = new ShardClock(0, 1000, time);
         time.advance(Duration.ofMillis(1));
