@@ -23,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,6 +55,8 @@ final class ClusterConsumersTest {
                     "cluster.port=" + ports.get(index),
                     "cluster.raft-port=" + ports.get(BROKERS + index),
                     "cluster.payload-port=" + ports.get(2 * BROKERS + index),
+                    "limits.bytes-in-flight=8MiB",
+                    "storage.segment-bytes=32MiB",
                     "storage.shards=1"));
         }
         ExecutorService threads = Executors.newFixedThreadPool(BROKERS);
@@ -183,6 +186,36 @@ final class ClusterConsumersTest {
         assertThat(await().until(() -> channels.get(0).basicGet(name, true), Objects::nonNull)
                         .getBody())
                 .hasSize(7);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1}) // at least one of them does not lead the queue
+    void aConsumerWithTooManyUnackedMessagesPausesAtEveryBroker(int broker) throws Exception {
+        int count = 14_000; // the quota has room for about 8,700
+        String queue = "unacked";
+        declareEverywhere(queue, false);
+        Channel publisher = at(broker);
+        publisher.confirmSelect();
+        for (int i = 0; i < count; i++) {
+            publisher.basicPublish("", queue, null, new byte[1]);
+        }
+        publisher.waitForConfirmsOrDie();
+        try (Connection hoarder = brokers.get(broker).clients().newConnection()) {
+            Channel consumer = hoarder.createChannel();
+            AtomicLong lastTag = new AtomicLong();
+            consumer.basicConsume(
+                    queue, (tag, message) -> lastTag.set(message.getEnvelope().getDeliveryTag()), tag -> {});
+            AtomicLong seen = new AtomicLong();
+            await().atMost(Duration.ofSeconds(40))
+                    .during(Duration.ofSeconds(2))
+                    .until(() -> seen.getAndSet(lastTag.get()) == seen.get() && seen.get() > 8_000);
+            assertThat(seen).hasValueLessThan(12_000);
+
+            consumer.basicAck(0, true);
+            await().atMost(Duration.ofSeconds(30)).until(() -> lastTag.get() == count);
+            consumer.basicAck(0, true);
+            consumer.close();
+        }
     }
 
     @ParameterizedTest

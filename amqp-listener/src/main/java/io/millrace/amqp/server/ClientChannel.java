@@ -131,6 +131,10 @@ final class ClientChannel {
         messages.flush();
     }
 
+    void resumeConsumers() {
+        subscriptions.resume();
+    }
+
     /** Ends idle sessions. Called every few seconds. */
     void tick() {
         gets.endIdle();

@@ -269,6 +269,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                         () -> {
                             if (quotas.unacked().hasRoom()) {
                                 windows().consumers().resume();
+                                channels().forEach(ClientChannel::resumeConsumers);
                             } else if (socket.isActive()) {
                                 resumeConsumersLater();
                             }

@@ -78,13 +78,18 @@ final class Subscription {
      * for each message, since that costs a message between brokers and a turn of the queue.
      */
     void written(int messages, long bytes) {
-        writtenMessages += ahead == null ? messages : 0;
-        writtenBytes += bytes;
+        withhold(messages, bytes);
         if (writtenMessages >= CREDIT_MESSAGES || writtenBytes >= CREDIT_BYTES) {
             worker.credit(writtenMessages, writtenBytes);
             writtenMessages = 0;
             writtenBytes = 0;
         }
+    }
+
+    /** As {@link #written}, but keeps the credit until that is called. */
+    void withhold(int messages, long bytes) {
+        writtenMessages += ahead == null ? messages : 0;
+        writtenBytes += bytes;
     }
 
     /** Gives the queue its first credit, or the first one after a drain. */

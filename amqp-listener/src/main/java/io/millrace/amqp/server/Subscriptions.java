@@ -36,7 +36,7 @@ final class Subscriptions implements QueueWorker.Client {
     private final int channel;
     private final Outstanding outstanding;
     private final HeldMessages messages;
-    private final DeliveryWindow window;
+    private final PausableWindow window;
     private final Map<String, Subscription> byTag = new HashMap<>();
     private final Map<QueueWorker, Subscription> byWorker = new HashMap<>();
 
@@ -357,10 +357,22 @@ final class Subscriptions implements QueueWorker.Client {
             if (!subscription.isAcked()) {
                 messages.written(subscription, held, isWritten);
             }
-            if (!isEnded && !cancelled.contains(subscription) && !subscription.isOver()) {
+            if (window.isPaused()) {
+                // Only a lack of credit stops the small messages that another broker sends.
+                subscription.withhold(1, held.bytes());
+            } else if (isActive(subscription)) {
                 subscription.written(1, held.bytes());
             }
         }
+    }
+
+    private boolean isActive(Subscription subscription) {
+        return !isEnded && !cancelled.contains(subscription) && !subscription.isOver();
+    }
+
+    /** Gives the queues the credit that was withheld during a pause. */
+    void resume() {
+        byWorker.values().stream().filter(this::isActive).forEach(subscription -> subscription.written(0, 0));
     }
 
     /** Ends all consumers. Completes when the auto-delete queues that have no others are deleted. */
