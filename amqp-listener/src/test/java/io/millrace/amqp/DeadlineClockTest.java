@@ -70,6 +70,22 @@ final class DeadlineClockTest {
     }
 
     @Test
+    void aRestartDoesNotRenewAMessageWithATimestampInTheFuture(@TempDir Path directory) throws Exception {
+        clockError = Duration.ofHours(-1); // the listener takes timestamps from the system's clock
+        try (AmqpBroker broker = AmqpBroker.start(directory, time, () -> Long.MAX_VALUE);
+                Connection connection = broker.clients().newConnection()) {
+            Channel channel = connection.createChannel();
+            declare(channel, "old", Duration.ofMinutes(5));
+            publish(channel, "old");
+        }
+        clockError = clockError.plusMinutes(6);
+        try (AmqpBroker broker = AmqpBroker.start(directory, time, () -> Long.MAX_VALUE);
+                Connection connection = broker.clients().newConnection()) {
+            awaitMessage(connection.createChannel(), "old-expired");
+        }
+    }
+
+    @Test
     void anOutageCountsAtOnce(@TempDir Path directory) throws Exception {
         try (AmqpBroker broker = AmqpBroker.start(directory, time, () -> Long.MAX_VALUE);
                 Connection connection = broker.clients().newConnection()) {

@@ -4,6 +4,7 @@ import io.millrace.record.LogRecord;
 import io.millrace.replication.state.ShardClock;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.function.LongUnaryOperator;
 
 /**
  * The shard times from which the delays and times to live of some records count. Pure.
@@ -12,13 +13,26 @@ import java.util.NavigableMap;
  * schedules the message with it, or if the shard time had not made up for an outage yet.
  *
  * @param appendMillis append times by the first offset of each extent
- * @param isStampedByBroker no timestamp is meant to be in the future
+ * @param dates as {@link io.millrace.replication.shard.Shard#date}
+ * @param isStampedByBroker a timestamp in the future comes from a wrong clock, and is ignored
  */
-record PublishTimes(NavigableMap<Long, Long> appendMillis, ShardClock.Reading clock, boolean isStampedByBroker) {
+record PublishTimes(
+        NavigableMap<Long, Long> appendMillis,
+        ShardClock.Reading clock,
+        LongUnaryOperator dates,
+        boolean isStampedByBroker) {
     long millis(LogRecord record) {
         Map.Entry<Long, Long> extent = appendMillis.floorEntry(record.offset());
+        long appended = extent == null ? 0 : extent.getValue();
         long stamp = Math.max(0, record.timestamp()) - clock.wallAheadMillis();
-        return Math.max(
-                extent == null ? 0 : extent.getValue(), isStampedByBroker ? Math.min(stamp, clock.nowMillis()) : stamp);
+        if (isStampedByBroker && stamp > clock.nowMillis()) {
+            stamp = appended > 0 ? Math.min(withOutage(appended), clock.nowMillis()) : clock.nowMillis();
+        }
+        return Math.max(appended, stamp);
+    }
+
+    /** Adds the part of an outage that the shard time had not made up for at an append. */
+    private long withOutage(long millis) {
+        return dates.applyAsLong(millis * 1_000) / 1_000 - clock.wallAheadMillis();
     }
 }

@@ -68,6 +68,7 @@ public record RecordSource(Place place, UUID queue) {
                                 records.get(0).offset(),
                                 records.get(records.size() - 1).offset() + 1),
                 place.shard().clockReading(),
+                place.shard()::date,
                 StrictQueues.areOn(place.topic())));
         return records.stream()
                 .map(record ->
