@@ -45,7 +45,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Large, half-sent and unread requests of one client leave the others their memory. The budget is that of 256 MiB. */
+/** Large, half-sent and unread requests of one client leave the others their memory. */
 class RequestMemoryTest {
     private static final int MIB = 1 << 20;
 
@@ -59,7 +59,8 @@ class RequestMemoryTest {
 
     @BeforeAll
     static void start() throws Exception {
-        broker = KafkaBroker.start(directory, "limits.stall-time=20s");
+        broker = KafkaBroker.start(
+                directory, "limits.stall-time=20s", "limits.bytes-in-flight=51MiB", "kafka.max-request-bytes=64MiB");
         admission = CoreProbe.of(broker).admission();
     }
 

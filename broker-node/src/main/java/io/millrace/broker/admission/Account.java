@@ -24,6 +24,7 @@ final class Account {
     private static final Logger LOG = LoggerFactory.getLogger(Account.class);
 
     private final long limitBytes;
+    private final HugeGrants huge;
     private final Share small;
     private final Share medium;
     private final Share large;
@@ -62,7 +63,8 @@ final class Account {
         }
     }
 
-    Account(long limitBytes, Duration stallTime) {
+    Account(long limitBytes, Duration stallTime, HugeGrants huge) {
+        this.huge = huge;
         this.limitBytes = limitBytes;
         this.stalls = new Stalls(stallTime);
         this.small = new Share(limitBytes / 8);
@@ -74,7 +76,7 @@ final class Account {
     Grant admit(String caller, long bytes, Executor executor, Consumer<Grant> granted) {
         Grant grant = new Grant(this, caller, Size.of(bytes));
         synchronized (this) {
-            if (!isFree(grant.size, bytes)) {
+            if (!isFree(grant, grant.size, bytes)) {
                 grant.wait = new Wait(bytes, executor, granted);
                 share(grant.size).line.add(grant);
                 return grant;
@@ -86,8 +88,8 @@ final class Account {
     }
 
     synchronized @Nullable Grant tryAdmit(String caller, long bytes) {
-        Size size = Size.of(bytes);
-        return isFree(size, bytes) ? granted(caller, size, bytes) : null;
+        Grant grant = new Grant(this, caller, Size.of(bytes));
+        return isFree(grant, grant.size, bytes) ? charged(grant, bytes) : null;
     }
 
     /**
@@ -96,7 +98,9 @@ final class Account {
      */
     synchronized @Nullable Grant trySpare(String caller, long least, long most) {
         long bytes = Math.min(most, room(Size.LARGE) / 2);
-        return bytes >= least && share(Size.LARGE).line.size() == 0 ? granted(caller, Size.LARGE, bytes) : null;
+        return bytes >= least && share(Size.LARGE).line.size() == 0
+                ? charged(new Grant(this, caller, Size.LARGE), bytes)
+                : null;
     }
 
     boolean resize(Grant grant, long total, boolean isForced) {
@@ -111,11 +115,14 @@ final class Account {
                 size = old;
             }
             charge(grant, old, 0);
-            if (total > before && !isForced && !isFree(size, total)) {
+            if (total > before && !isForced && !isFree(grant, size, total)) {
                 charge(grant, old, before);
                 return false;
             }
             charge(grant, size, total);
+            if (isHuge(before) && !isHuge(total)) {
+                huge.leave(grant);
+            }
             serve();
         }
         notifyDue();
@@ -182,6 +189,9 @@ final class Account {
                 return;
             }
             grant.isClosed = true;
+            if (isHuge(grant.bytes)) {
+                huge.leave(grant);
+            }
             leave(grant);
             grant.wait = null;
             charge(grant, grant.size, 0);
@@ -191,8 +201,21 @@ final class Account {
     }
 
     /** Advances the time by one tick, and returns the disconnections that are due. */
-    synchronized List<Runnable> tick() {
-        return stalls.tick(grant -> share(grant.size).line.size() > 0);
+    List<Runnable> tick() {
+        List<Runnable> disconnects;
+        synchronized (this) {
+            serve(); // another lane may have released a huge grant
+            Grant first = large.line.first();
+            if (first == null
+                    || first.wait == null
+                    || !isHuge(first.wait.bytes())
+                    || !fits(Size.LARGE, first.wait.bytes())) {
+                huge.withdraw(this);
+            }
+            disconnects = stalls.tick(grant -> share(grant.size).line.size() > 0 || huge.isAwaited(grant));
+        }
+        notifyDue();
+        return disconnects;
     }
 
     @GuardedBy("this")
@@ -205,9 +228,8 @@ final class Account {
         stalls.forget(grant);
     }
 
-    private Grant granted(String caller, Size size, long bytes) {
-        Grant grant = new Grant(this, caller, size);
-        charge(grant, size, bytes);
+    private Grant charged(Grant grant, long bytes) {
+        charge(grant, grant.size, bytes);
         return grant;
     }
 
@@ -219,8 +241,17 @@ final class Account {
     }
 
     /** Whether a new request passes without a wait. */
-    private boolean isFree(Size size, long bytes) {
-        return share(size).line.size() == 0 && fits(size, bytes);
+    private boolean isFree(Grant grant, Size size, long bytes) {
+        return share(size).line.size() == 0 && passes(grant, size, bytes);
+    }
+
+    /** If this returns true, the caller must charge the bytes. */
+    private boolean passes(Grant grant, Size size, long bytes) {
+        return fits(size, bytes) && (!isHuge(bytes) || huge.tryEnter(grant));
+    }
+
+    private boolean isHuge(long bytes) {
+        return bytes > Math.max(limitBytes, HugeGrants.MIN_BYTES);
     }
 
     private boolean fits(Size size, long bytes) {
@@ -245,7 +276,7 @@ final class Account {
             for (Grant first = share.line.first(); first != null && first.wait != null; first = share.line.first()) {
                 Wait wait = first.wait;
                 if (wait.bytes() != Wait.RESUME) {
-                    if (!fits(first.size, wait.bytes())) {
+                    if (!passes(first, first.size, wait.bytes())) {
                         break;
                     }
                     charge(first, first.size, wait.bytes());

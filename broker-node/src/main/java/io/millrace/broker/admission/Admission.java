@@ -48,13 +48,20 @@ public final class Admission {
      * @param stallTime for which a client may keep memory that others wait for
      */
     public Admission(long bytesInFlight, long queueBytes, Duration stallTime) {
+        // Only these two lanes take turns: a holder of another one may have to wait for them.
+        HugeGrants shared = new HugeGrants();
         for (Lane lane : Lane.values()) {
             long limit = switch (lane) {
                 case RECEIVE, APPEND, FORWARD, READ -> bytesInFlight / 2;
                 case PARSED, FORWARD_RECEIVE -> bytesInFlight / 4;
                 case QUEUE_READ, SOCKET -> queueBytes / 2;
             };
-            accounts.put(lane, new Account(Math.max(1, limit), stallTime));
+            accounts.put(
+                    lane,
+                    new Account(
+                            Math.max(1, limit),
+                            stallTime,
+                            lane == Lane.APPEND || lane == Lane.READ ? shared : new HugeGrants()));
         }
     }
 

@@ -180,7 +180,9 @@ public final class ConfigLoader {
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
                         Math.toIntExact(value(Settings.MAX_RESPONSE_BYTES)),
-                        valueOr(Settings.BYTES_IN_FLIGHT, Math.max(16L << 20, heapBytes / 5)),
+                        valueOr(
+                                Settings.BYTES_IN_FLIGHT,
+                                Math.max(16L << 20, Math.min(heapBytes / 5, spareHeapThird()))),
                         value(Settings.MAX_CALLS),
                         value(Settings.MAX_PARTITIONS),
                         value(Settings.CONNECTIONS),
@@ -228,7 +230,7 @@ public final class ConfigLoader {
                 isTrue(Settings.KAFKA_CREATE_TOPICS),
                 value(Settings.KAFKA_IDLE_TIME),
                 Math.toIntExact(valueOr(
-                        Settings.KAFKA_MAX_REQUEST_BYTES, Math.min(100L << 20, Math.max(1L << 20, heapBytes / 4)))),
+                        Settings.KAFKA_MAX_REQUEST_BYTES, Math.min(100L << 20, Math.max(1L << 20, spareHeapThird())))),
                 valueOr(Settings.KAFKA_THREADS, Math.max(1, processors / 4)),
                 new BrokerConfig.KafkaGroups(
                         value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),
@@ -246,6 +248,11 @@ public final class ConfigLoader {
         }
         // Brokers on free ports, such as those of tests, have clients that know them: the usual port stays free.
         return hasUsual && value(Settings.LISTEN_PORT) != 0 ? ProtocolPort.usual(usual) : ProtocolPort.NONE;
+    }
+
+    /** Returns a third of the heap that is left beside the broker's own objects and a few messages of the maximum size. */
+    private long spareHeapThird() {
+        return (heapBytes - (160L << 20)) / 3;
     }
 
     private BrokerConfig.Amqp amqp() {

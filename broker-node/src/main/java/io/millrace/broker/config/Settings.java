@@ -158,7 +158,7 @@ public final class Settings {
             64 * GIB,
             AUTO,
             "Maximum size of all requests and responses that the broker holds at a time. Beyond it, flow control"
-                    + " makes clients wait. The limits for incomplete requests, parsed requests, queues and members of groups follow from it. auto: a fifth of the heap, at least 16MiB.");
+                    + " makes clients wait. The limits for incomplete requests, parsed requests, queues and members of groups follow from it. auto: a fifth of the heap, at most a third of the heap above 160MiB, and at least 16MiB.");
     public static final Setting<Integer> MAX_CALLS = Setting.number(
             "limits.max-calls-per-connection",
             1,
@@ -300,7 +300,7 @@ public final class Settings {
             GIB,
             AUTO,
             "Maximum size of a Produce request, which may hold a batch for each partition. A larger one closes its"
-                    + " connection. One batch of limits.max-batch-bytes always fits. auto: 100MiB, at most a quarter of the heap.");
+                    + " connection. One batch of limits.max-batch-bytes always fits. auto: 100MiB, at most a third of the heap above 160MiB.");
     public static final Setting<Integer> KAFKA_THREADS = Setting.number(
             "kafka.threads",
             1,

@@ -24,10 +24,12 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -46,6 +48,9 @@ final class LiveQueue {
 
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** A turn takes time for each worker. With more workers than this, their calls share turns. */
+    private static final int MANY_WORKERS = 64;
+
     private static final Logger LOG = LoggerFactory.getLogger(LiveQueue.class);
 
     private final UUID topic;
@@ -62,7 +67,12 @@ final class LiveQueue {
     private final List<Worker> inTurn = new ArrayList<>();
     private final Map<Integer, PartitionFeed> feeds = new HashMap<>();
     private final List<Runnable> unusedMemory = new ArrayList<>();
+
+    /** The workers whose calls wait for a shared turn. */
+    private final Set<Worker> awaitingTurn = new HashSet<>();
+
     private QueueEntry entry;
+    private int connected;
     private int turn;
     private int firstFeed;
     private List<Integer> leaders = List.of();
@@ -152,6 +162,7 @@ final class LiveQueue {
             left(worker, worker.line());
             worker = null;
         }
+        boolean wasConnected = worker != null && worker.isConnected();
         if (worker == null) {
             worker = new Worker(session, line);
             workers.put(session, worker);
@@ -159,6 +170,7 @@ final class LiveQueue {
         } else {
             worker.connected(line);
         }
+        connected += wasConnected ? 0 : 1;
         worker.begin(options, thread.nanos());
         if (before != null) {
             before.end(Fault.of(ErrorCode.CANCELLED, resource(), "The worker has come on another stream."));
@@ -173,16 +185,48 @@ final class LiveQueue {
         if (worker.line() == line && worker.isConnected()) {
             long lostNanos = thread.nanos();
             worker.lost(lostNanos);
-            List.copyOf(feeds.values()).forEach(feed -> feed.workerLost(worker));
+            connected--;
+            if (workers.size() > MANY_WORKERS && !worker.mayHaveLeases()) {
+                // Clients that only come and go must not pile up workers for a grace period.
+                remove(worker);
+                turnFor(worker);
+                return;
+            }
+            feeds.values().forEach(feed -> feed.workerLost(worker));
+            turnFor(worker);
             var unused = thread.after(GRACE_NANOS, () -> {
                 // The worker may have reconnected and be lost again: then its grace period began at that time.
                 if (!worker.isConnected() && worker.lostNanos() == lostNanos) {
-                    workers.remove(worker.session(), worker);
-                    inTurn.remove(worker);
+                    remove(worker);
                     closeIdle();
                 }
             });
         }
+    }
+
+    private void remove(Worker worker) {
+        workers.remove(worker.session(), worker);
+        inTurn.remove(worker);
+    }
+
+    /** Runs a turn after a call of a worker: at once, or after the calls that wait for the thread. */
+    void turnFor(Worker worker) {
+        if (workers.size() <= MANY_WORKERS) {
+            turn();
+            return;
+        }
+        if (awaitingTurn.isEmpty()) {
+            thread.run(this::turn);
+        }
+        awaitingTurn.add(worker);
+    }
+
+    /** Uses a worker's credit as far as possible, and voids the rest. */
+    void drain(Worker worker) {
+        if (awaitingTurn.contains(worker)) {
+            turn();
+        }
+        worker.drain();
     }
 
     /** Notes a ping. Three times in a lease, it extends the leases of a bound worker. */
@@ -204,7 +248,7 @@ final class LiveQueue {
     }
 
     boolean hasWorkers() {
-        return workers.values().stream().anyMatch(Worker::isConnected);
+        return connected > 0 && !isClosed;
     }
 
     int consumers() {
@@ -265,6 +309,7 @@ final class LiveQueue {
             if (worker.wanted() > 0) {
                 Reservation memory = worker.memory().take(bytes);
                 if (memory != null) {
+                    worker.noteLease();
                     return new Receiver(worker, memory);
                 }
                 worker.memory()
@@ -293,6 +338,7 @@ final class LiveQueue {
 
     /** Runs a turn of each partition, since workers want more messages. */
     void turn() {
+        awaitingTurn.clear();
         // Begin with a different partition each time, since a busy one may use up the credit.
         List<PartitionFeed> all = List.copyOf(feeds.values());
         firstFeed++;
@@ -308,6 +354,7 @@ final class LiveQueue {
     }
 
     void settle(Worker worker, List<Settling> wanted, Consumer<List<Settled>> answer) {
+        worker.noteLease(); // it may claim one from an earlier leader
         Map<Integer, List<Integer>> byPartition = new LinkedHashMap<>();
         long now = thread.nanos();
         for (int i = 0; i < wanted.size(); i++) {

@@ -394,7 +394,6 @@ public final class PartitionFeed {
     /** Schedules a check of the leases, since those of a worker whose stream broke may end sooner. */
     void workerLost(Worker worker) {
         leases.lookAt(thread.nanos() + LiveQueue.graceNanos(worker));
-        turn();
     }
 
     // ---- status

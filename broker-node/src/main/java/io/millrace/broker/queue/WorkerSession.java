@@ -67,7 +67,7 @@ final class WorkerSession implements QueueDispatch.Session {
     public void credit(int messages, long bytes) {
         run((joined, known) -> {
             known.credit(ahead == null ? messages : ahead.credit(messages), bytes);
-            joined.turn();
+            joined.turnFor(known);
         });
     }
 
@@ -82,7 +82,7 @@ final class WorkerSession implements QueueDispatch.Session {
             if (ahead != null) {
                 ahead.drain();
             }
-            known.drain();
+            joined.drain(known);
         });
     }
 
@@ -105,9 +105,10 @@ final class WorkerSession implements QueueDispatch.Session {
     public void left() {
         run((joined, known) -> {
             joined.left(known, line);
+            Consumer<LiveQueue> idle = onIdle; // the timer must not keep this session in memory
             var unused = thread.after(LiveQueue.GRACE_NANOS + TimeUnit.SECONDS.toNanos(1), () -> {
                 if (joined.isIdle()) {
-                    onIdle.accept(joined);
+                    idle.accept(joined);
                 }
             });
         });

@@ -72,6 +72,19 @@ final class AdmissionTest {
     }
 
     @Test
+    void hugeRequestsAndResponsesTakeTurns() {
+        Grant first = admit(ANN, 30 * MIB, "first request");
+        Grant response = admission.admit(ANN, Lane.READ, 30 * MIB, Runnable::run, grant -> events.add("response"));
+        admit(ANN, 30 * MIB, "second request");
+        first.close();
+        admission.tick();
+        assertThat(events).containsExactly("first request", "response");
+        response.awaitClient(reason -> response.close());
+        pass(Duration.ofSeconds(31));
+        assertThat(events).containsExactly("first request", "response", "second request");
+    }
+
+    @Test
     void callersTakeTurns() {
         admit(Lane.APPEND, 10 * MIB);
         IntStream.range(0, 3).forEach(i -> admit(ANN, 10 * MIB, "ann" + i));

@@ -72,7 +72,7 @@ public final class KafkaLoad implements AutoCloseable {
     private final String user;
 
     /** Just below the limit for a heap of 256 MiB. */
-    private final ByteBuf largest = frame(9, produce(Compression.NONE, 4, 15 * MIB));
+    private final ByteBuf largest = frame(9, produce(Compression.NONE, 2, 15 * MIB));
 
     private final ByteBuf expanding = frame(9, produce(Compression.zstd().build(), 1, MIB));
     private final ByteBuf small = frame(9, produce(Compression.NONE, 1, 100));

@@ -18,6 +18,7 @@ public final class Worker {
     private long bytes;
     private long lastPing;
     private boolean isConnected = true;
+    private boolean mayHaveLeases;
     private long lostNanos;
     private int onTheWay;
     private boolean isDraining;
@@ -76,6 +77,15 @@ public final class Worker {
         lostNanos = nowNanos;
         messages = 0;
         memory.release();
+    }
+
+    public void noteLease() {
+        mayHaveLeases = true;
+    }
+
+    /** False if the worker has neither received nor settled a message. */
+    public boolean mayHaveLeases() {
+        return mayHaveLeases;
     }
 
     public boolean isConnected() {
