@@ -88,6 +88,8 @@ final class EarlyRecords {
     /** Written with the lock held, read without it. */
     private volatile @Nullable TopicImage image;
 
+    private volatile @Nullable Fault lastFailure;
+
     EarlyRecords(
             String topic,
             ClusterView cluster,
@@ -162,7 +164,10 @@ final class EarlyRecords {
             placeAll(cluster.topic(topic, Math.max(1, Math.min(LOOK_NANOS, leftNanos()))));
             return;
         } catch (FaultException e) {
-            why = e.fault();
+            // A last attempt with almost no time left must not hide why the earlier ones failed.
+            Fault earlier = lastFailure;
+            why = e.fault().code() == ErrorCode.DEADLINE_EXCEEDED && earlier != null ? earlier : e.fault();
+            lastFailure = why;
         }
         if (!why.code().isRetryable()) {
             refuseAll(why);

@@ -25,13 +25,14 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A broker with a heap of 256 MiB and 1,024 open files faces 200 clients at each port that stall, trickle, flood, or
  * send the largest legal requests. It stays up, and every call of a well-behaved client succeeds. The test prints the
- * latencies of those calls. {@code -Dmillrace.seconds} sets the duration.
+ * latencies of those calls, while the other clients connect and afterwards. {@code -Dmillrace.seconds} sets the duration of the latter.
  */
 @FullStage
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class MisbehavingClientsIT {
     private static final int CLIENTS = 200;
-    private static final Duration TIME = Duration.ofSeconds(Long.getLong("millrace.seconds", 20));
+    private static final Duration CONNECTING = Duration.ofSeconds(10);
+    private static final Duration TIME = Duration.ofSeconds(Long.getLong("millrace.seconds", 15));
 
     @TempDir
     Path directory;
@@ -85,14 +86,11 @@ final class MisbehavingClientsIT {
                     var second = new HttpLoad(http, CLIENTS, longest);
                     var third = new KafkaLoad(kafka, user, CLIENTS, longest);
                     var fourth = new AmqpLoad(amqp, user, CLIENTS, longest)) {
-                measure(calls);
+                measure("connecting", CONNECTING, calls);
+                measure("connected", TIME, calls);
             }
             runOnce(calls);
         } finally {
-            Files.copy(
-                    broker.log(),
-                    Path.of("target", "misbehaving-" + user + ".log"),
-                    java.nio.file.StandardCopyOption.REPLACE_EXISTING);
             assertThat(broker.process().isAlive()).as("the broker runs").isTrue();
         }
         assertThat(Files.readAllLines(broker.log()))
@@ -105,10 +103,10 @@ final class MisbehavingClientsIT {
         }
     }
 
-    private static void measure(Map<String, Call> calls) {
+    private static void measure(String phase, Duration time, Map<String, Call> calls) {
         ScheduledExecutorService threads = Executors.newScheduledThreadPool(calls.size());
         try {
-            long end = System.nanoTime() + TIME.toNanos();
+            long end = System.nanoTime() + time.toNanos();
             List<CompletableFuture<Void>> all = new ArrayList<>();
             calls.forEach((name, call) -> {
                 CompletableFuture<List<Long>> done = new CompletableFuture<>();
@@ -116,7 +114,7 @@ final class MisbehavingClientsIT {
                 var repeated = threads.scheduleWithFixedDelay(
                         () -> timed(name, call, end, millis, done), 0, 20, TimeUnit.MILLISECONDS);
                 all.add(done.whenComplete((times, failure) -> repeated.cancel(false))
-                        .thenAccept(times -> print(name, times)));
+                        .thenAccept(times -> print(phase, name, times)));
             });
             CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)).join();
         } finally {
@@ -137,11 +135,12 @@ final class MisbehavingClientsIT {
         }
     }
 
-    private static void print(String name, List<Long> sorted) {
+    private static void print(String phase, String name, List<Long> sorted) {
         int count = sorted.size();
         System.out.printf(
                 Locale.ROOT,
-                "overload: %-6s %4d calls, median %4d ms, p99 %5d ms, maximum %5d ms%n",
+                "overload: %-10s %-6s %4d calls, median %4d ms, p99 %5d ms, maximum %5d ms%n",
+                phase,
                 name,
                 count,
                 sorted.get(count / 2),
