@@ -101,7 +101,7 @@ data-directory: /var/lib/millrace
 
 # Maximum size of all requests and responses that the broker holds at a time. Beyond it, flow control makes
 # clients wait. The limits for incomplete requests, parsed requests, queues and members of groups follow from
-# it. auto: a fifth of the heap, at least 16MiB.
+# it. auto: a fifth of the heap, at most a third of the heap above 160MiB, and at least 16MiB.
 #limits.bytes-in-flight: auto
 
 # Maximum number of open calls (streams) on one connection.
@@ -191,7 +191,8 @@ data-directory: /var/lib/millrace
 #kafka.idle-time: 10m
 
 # Maximum size of a Produce request, which may hold a batch for each partition. A larger one closes its
-# connection. One batch of limits.max-batch-bytes always fits. auto: 100MiB, at most a quarter of the heap.
+# connection. One batch of limits.max-batch-bytes always fits. auto: 100MiB, at most a third of the heap above
+# 160MiB.
 #kafka.max-request-bytes: auto
 
 # Threads that serve the connections of Kafka clients. auto: a quarter of the processors, at least 1.

@@ -1,5 +1,8 @@
 package io.millrace.it.overload;
 
+import static io.millrace.it.overload.LoadClients.send;
+import static io.millrace.it.overload.LoadClients.stream;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.millrace.tls.Pem;
@@ -27,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 public final class HttpLoad implements AutoCloseable {
     private static final String PUBLISH = "ProduceService/Publish";
     private static final String SUBSCRIBE = "FetchService/Subscribe";
-    private static final int PIECE_BYTES = 64 << 10;
 
     private enum Behaviour {
         STALLS_IN_THE_HEADERS,
@@ -105,22 +107,6 @@ public final class HttpLoad implements AutoCloseable {
                     .eventLoop()
                     .schedule(() -> repeat(connection, method, login, body), 20, TimeUnit.MILLISECONDS);
         });
-    }
-
-    /** Sends in pieces, since TLS would encrypt a whole body into memory at once. */
-    private static void stream(Channel connection, ByteBuf bytes, Runnable then) {
-        int count = Math.min(PIECE_BYTES, bytes.readableBytes());
-        connection.writeAndFlush(bytes.slice(0, count)).addListener(sent -> {
-            if (sent.isSuccess() && count < bytes.readableBytes()) {
-                stream(connection, bytes.slice(count, bytes.readableBytes() - count), then);
-            } else if (sent.isSuccess()) {
-                then.run();
-            }
-        });
-    }
-
-    private static void send(Channel connection, ByteBuf bytes) {
-        var unused = connection.writeAndFlush(bytes.duplicate());
     }
 
     private static ByteBuf head(String method, @Nullable String login, ByteBuf body) {

@@ -1,5 +1,7 @@
 package io.millrace.it.overload;
 
+import static io.millrace.it.overload.LoadClients.send;
+import static io.millrace.it.overload.LoadClients.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -50,7 +52,6 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** Misbehaving clients of the Kafka port. They share one thread and their request bytes. */
 public final class KafkaLoad implements AutoCloseable {
     private static final int MIB = 1 << 20;
-    private static final int PIECE_BYTES = 64 << 10;
 
     private enum Behaviour {
         ANNOUNCES_A_REQUEST,
@@ -142,21 +143,6 @@ public final class KafkaLoad implements AutoCloseable {
         stream(connection, bytes, () -> {
             var unused = connection.eventLoop().schedule(() -> repeat(connection, bytes), 20, TimeUnit.MILLISECONDS);
         });
-    }
-
-    private static void stream(Channel connection, ByteBuf bytes, Runnable then) {
-        int count = Math.min(PIECE_BYTES, bytes.readableBytes());
-        connection.writeAndFlush(bytes.slice(0, count)).addListener(sent -> {
-            if (sent.isSuccess() && count < bytes.readableBytes()) {
-                stream(connection, bytes.slice(count, bytes.readableBytes() - count), then);
-            } else if (sent.isSuccess()) {
-                then.run();
-            }
-        });
-    }
-
-    private static void send(Channel connection, ByteBuf bytes) {
-        var unused = connection.writeAndFlush(bytes.duplicate());
     }
 
     private static ProduceRequestData produce(Compression compression, int batches, int bytes) {

@@ -1,6 +1,7 @@
 package io.millrace.it.overload;
 
 import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class LoadClients implements AutoCloseable {
     /** Discards what reaches the end of a pipeline, including the errors of closed connections. */
     static final ChannelHandler DISCARD = new Discard();
+
+    private static final int PIECE_BYTES = 64 << 10;
 
     private final EventLoopGroup thread =
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("load", true), NioIoHandler.newFactory());
@@ -78,6 +81,22 @@ final class LoadClients implements AutoCloseable {
                 channel.pipeline().addLast(DISCARD);
             }
         });
+    }
+
+    /** Sends in pieces, since TLS would encrypt a whole request into memory at once. */
+    static void stream(Channel connection, ByteBuf bytes, Runnable then) {
+        int count = Math.min(PIECE_BYTES, bytes.readableBytes());
+        connection.writeAndFlush(bytes.slice(0, count)).addListener(sent -> {
+            if (sent.isSuccess() && count < bytes.readableBytes()) {
+                stream(connection, bytes.slice(count, bytes.readableBytes() - count), then);
+            } else if (sent.isSuccess()) {
+                then.run();
+            }
+        });
+    }
+
+    static void send(Channel connection, ByteBuf bytes) {
+        var unused = connection.writeAndFlush(bytes.duplicate());
     }
 
     /** Repeats an action until a channel is closed. */
