@@ -23,8 +23,6 @@
     <module>log-storage</module>
     <module>replication</module>
     <module>broker-node</module>
-    <module>kafka-listener</module>
-    <module>amqp-listener</module>
     <module>client-sdk</module>
     <module>test-kit</module>
     <module>spring-boot-starter</module>
@@ -124,6 +122,21 @@
       <dependency>
         <groupId>io.millrace</groupId>
         <artifactId>millrace-replication</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.millrace</groupId>
+        <artifactId>millrace-broker-metadata</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.millrace</groupId>
+        <artifactId>millrace-broker-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.millrace</groupId>
+        <artifactId>millrace-grpc-listener</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -10,7 +10,7 @@ COUNT = 30
 
 def main() -> None:
     root = Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).parent.parent
-    reports = root.glob("*/target/*-reports*/TEST-*.xml")
+    reports = root.glob("**/target/*-reports*/TEST-*.xml")
     classes = sorted(((seconds(report), name(report)) for report in reports), reverse=True)
     print(f"The {min(COUNT, len(classes))} slowest of {len(classes)} test classes, in seconds:")
     for time, text in classes[:COUNT]:

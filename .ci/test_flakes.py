@@ -16,7 +16,7 @@ def run(class_name: str, method: str, attempt: str) -> subprocess.CompletedProce
     with tempfile.TemporaryDirectory() as folder:
         root = Path(folder)
         (root / "docs").mkdir()
-        (root / "docs/guarantees.md").write_text("*Tests.* `ShardLogTest`", encoding="utf-8")
+        (root / "docs/reference/guarantees.md").write_text("*Tests.* `ShardLogTest`", encoding="utf-8")
         reports = root / "module/target/failsafe-full-reports"
         reports.mkdir(parents=True)
         case = f'<testcase classname="io.millrace.{class_name}" name="{method}">{attempt}</testcase>'

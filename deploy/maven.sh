@@ -3,7 +3,7 @@
 #
 #   deploy/maven.sh DIR
 #
-# Needs a JDK 17. The first build takes some minutes. Name DIR in your build, with file:// before it: docs/java.md.
+# Needs a JDK 17. The first build takes some minutes. Name DIR in your build, with file:// before it: docs/develop/java.md.
 set -euo pipefail
 home="$(cd -P "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 [ $# = 1 ] && [ "${1#-}" = "$1" ] || { sed -n '2,6p' "$0" && exit 2; }

@@ -1,4 +1,4 @@
-# Brokers. A new cluster begins with 1, 3 or 5 of them; more may be added later (docs/deploy.md).
+# Brokers. A new cluster begins with 1, 3 or 5 of them; more may be added later (docs/operate/deploy.md).
 replicas: 3
 # With how many it began. It stays as it is when there are more brokers.
 seeds: 3
@@ -11,7 +11,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Heap of a broker. Its memory is the heap and some more: docs/sizing.md.
+# Heap of a broker. Its memory is the heap and some more: docs/operate/sizing.md.
 heap: 1g
 resources:
   requests:
@@ -20,7 +20,7 @@ resources:
   limits:
     memory: 2Gi
 
-# Any setting of docs/configuration.md, by its key: {"limits.max-calls-per-connection": "512"}
+# Any setting of docs/reference/configuration.md, by its key: {"limits.max-calls-per-connection": "512"}
 settings: {}
 
 # Certificates of the brokers. Without them a new release is refused, and says how to create them. Every pod can read all keys of the Secret.
@@ -28,17 +28,17 @@ tls:
   # A Secret with ca.pem, and 1.pem and 1.key for broker 1 (pod 0), and so on: millrace cert create --kubernetes NAME.
   secret: ""
 # "off": clients need neither TLS nor a login. Empty: a new cluster requires both, and an existing one stays as it is.
-# "brokers", then "on": the steps that secure a running cluster (docs/deploy.md).
+# "brokers", then "on": the steps that secure a running cluster (docs/operate/deploy.md).
 security: ""
 
-# For clients of Apache Kafka, at port 9092: docs/from-kafka.md.
+# For clients of Apache Kafka, at port 9092: docs/start/from-kafka.md.
 kafka:
   enabled: true
   # For such clients outside of the Kubernetes cluster: the address of each broker, in the order of the pods, such as kafka-1.example.org:9093. Each must
   # lead to port 9093 of its pod, through a Service or load balancer of your own, and its name must be in the broker's certificate.
   outside: []
 
-# For clients of RabbitMQ, at port 5672: docs/from-rabbitmq.md. Any broker serves every queue.
+# For clients of RabbitMQ, at port 5672: docs/start/from-rabbitmq.md. Any broker serves every queue.
 amqp:
   enabled: true
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Stands in for the commands docker, helm, kubectl and systemctl of docs/deploy.md. It is no container engine.
+"""Stands in for the commands docker, helm, kubectl and systemctl of docs/operate/deploy.md. It is no container engine.
 
 It runs only inside the namespaces of integration-tests/show/containers.sh, whose end removes its mounts and processes.
 """

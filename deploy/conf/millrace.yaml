@@ -1,5 +1,5 @@
 # Settings of a Millrace broker. Those behind a # have their default: take it away to change one.
-# docs/configuration.md says their forms and ranges, docs/operations.md how to run a cluster.
+# docs/reference/configuration.md says their forms and ranges, docs/operate/operations.md how to run a cluster.
 # Rendered from io.millrace.broker.config.Settings; a test compares.
 
 # Where everything is stored. Required; one broker per directory.

@@ -21,7 +21,7 @@ RUN groupadd --system --gid 7070 millrace \
 COPY --from=unpacked /opt/millrace /opt/millrace
 USER 7070:7070
 
-# Settings are environment variables: docs/configuration.md. In a container every address is its own; the network of the host decides who reaches it.
+# Settings are environment variables: docs/reference/configuration.md. In a container every address is its own; the network of the host decides who reaches it.
 # Clients on the host reach the published port at localhost. For clients in other containers or on other machines set
 # MILLRACE_LISTEN_ADVERTISED_HOST to a name of this broker that they can resolve.
 # Port 9092 is for clients of Kafka, and 5672 for those of RabbitMQ; -1 closes either.

@@ -7,7 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 # Where they lie, their modules would not be found.
 rm -rf pages
 mkdir pages
-(cd ../.. && tar -cf - README.md CHANGELOG.md CONTRIBUTING.md docs/*.md docs/decisions/*.md deploy/demo/README.md) | tar -xf - -C pages
+(cd ../.. && tar -cf - README.md CHANGELOG.md CONTRIBUTING.md docs/*.md docs/{start,develop,operate,reference,internals} deploy/demo/README.md) | tar -xf - -C pages
 npx vitepress build .
 if [ "${1:-}" = --open ]; then
     exec npx vitepress preview . --port "${2:-7075}"

@@ -60,7 +60,7 @@ if wanted 7; then
 fi
 
 if wanted 8; then
-  title "8. The example of docs/java.md, compiled and run"
+  title "8. The example of docs/develop/java.md, compiled and run"
   tests example 'Tests run:.*JavaPageTest' test-kit JavaPageTest ''
 fi
 

@@ -27,7 +27,7 @@ done
 
 . integration-tests/show/common.sh
 
-# Runs the commands of docs/deploy.md as somebody does who has nothing but the archive, on the loopback interface.
+# Runs the commands of docs/operate/deploy.md as somebody does who has nothing but the archive, on the loopback interface.
 from_archive() {
   local begin=$SECONDS home brokers=() id status=0 ports=(0 7400 7410 7420)
   tar -C "$OUT" -xzf deploy/target/release/millrace-*-linux-*.tar.gz || return 1

@@ -253,7 +253,7 @@ if wanted 13; then
 fi
 
 if wanted 14; then
-  title "14. The commands of docs/security.md secure three machines, which are network namespaces"
+  title "14. The commands of docs/operate/security.md secure three machines, which are network namespaces"
   NET="mrsec$$"
   block() { sed -n '/^## Three machines/,$p' "$1" | awk '/^```/ { fences++; next } fences == 1'; } # PAGE: its commands or settings
   network() { # The bridge is in namespace 0, the user's machine: no packet leaves the namespaces.
@@ -285,14 +285,14 @@ if wanted 14; then
     export -f millrace systemctl sudo chown ssh scp
     for i in 1 2 3; do
       mkdir -p "$OUT/machine-$i/etc/millrace"
-      block docs/deploy.md | sed "s#/var/#$OUT/machine-$i/var/#; /broker-id\|listen.host/s/1\$/$i/" > "$OUT/machine-$i/etc/millrace/millrace.yaml"
+      block docs/operate/deploy.md | sed "s#/var/#$OUT/machine-$i/var/#; /broker-id\|listen.host/s/1\$/$i/" > "$OUT/machine-$i/etc/millrace/millrace.yaml"
     done
-    commands="$(block docs/security.md)"
+    commands="$(block docs/operate/security.md)"
     mkdir -p "$OUT/machine-0" && cd "$OUT/machine-0"
     timeout --foreground 180 ip netns exec "$NET-0" bash -ec "$commands"
   )
   if network; then
-    count="$(block docs/security.md | grep -cvE '^(for |done)')"
+    count="$(block docs/operate/security.md | grep -cvE '^(for |done)')"
     [ "$count" -le 10 ]
     verdict $? "at most ten commands: $count"
     follow_page > "$OUT/page.txt" 2>&1

@@ -2,13 +2,13 @@
 {{- fail "seeds: a new cluster begins with 1, 3 or 5 brokers" }}
 {{- end }}
 {{- if lt (int .Values.replicas) (int .Values.seeds) }}
-{{- fail "replicas: there are fewer than seeds; drain and remove brokers first (docs/deploy.md)" }}
+{{- fail "replicas: there are fewer than seeds; drain and remove brokers first (docs/operate/deploy.md)" }}
 {{- end }}
 {{- if and .Release.IsInstall (not .Values.tls.secret) (ne (include "millrace.security" .) "off") }}
 {{- fail (include "millrace.certificates" .) }}
 {{- end }}
 {{- if and (not .Values.tls.secret) (has (include "millrace.security" .) (list "brokers" "on")) }}
-{{- fail "security: brokers and on need certificates. Set tls.secret; for a running cluster see docs/deploy.md" }}
+{{- fail "security: brokers and on need certificates. Set tls.secret; for a running cluster see docs/operate/deploy.md" }}
 {{- end }}
 {{- if and .Values.kafka.outside (ne (len .Values.kafka.outside) (int .Values.replicas)) }}
 {{- fail "kafka.outside: it needs one address for each broker" }}

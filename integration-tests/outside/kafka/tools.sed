@@ -16,7 +16,7 @@ s/^(readers orders [0-9]+) [0-9-]+ ([0-9]+ [0-9]+ 0 - - -)$/\1 EPOCH \2/
 # Kafka keeps positions in a topic.
 /__consumer_offsets/d
 
-# Defaults of Millrace, and settings that only Millrace has: docs/from-kafka.md.
+# Defaults of Millrace, and settings that only Millrace has: docs/start/from-kafka.md.
 /^ (max\.compaction\.lag\.ms|max\.message\.bytes|message\.timestamp\.after\.max\.ms|retention\.ms)=.*synonyms=\{(DEFAULT_CONFIG[^ ]*)?\}$/d
 /^ (message\.id\.window\.millis|retain\.unconsumed\.(bytes|millis))=/d
 

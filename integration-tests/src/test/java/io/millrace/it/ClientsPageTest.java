@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The programs that docs/clients.md shows are, as a whole, those that {@link ClientsIT} runs. */
+/** The programs that docs/develop/clients.md shows are, as a whole, those that {@link ClientsIT} runs. */
 final class ClientsPageTest {
     @ParameterizedTest
     @CsvSource({"js, node/orders.js", "js, node/worker.js", "python, python/orders.py", "python, python/worker.py"})
     void showsTheProgramsThatRun(String language, String program) throws IOException {
-        assertThat(Files.readString(Path.of("../docs/clients.md")))
+        assertThat(Files.readString(Path.of("../docs/develop/clients.md")))
                 .contains("```" + language + "\n" + Files.readString(Path.of("clients", program)) + "```");
     }
 }

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every test that docs/guarantees.md names exists, and each section names one that the first stage of the build runs. */
+/** Every test that docs/reference/guarantees.md names exists, and each section names one that the first stage of the build runs. */
 final class GuaranteesPageTest {
     private static final Path HOME = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern SECTION = Pattern.compile("(?m)^## (?=\\d)");
@@ -23,7 +23,7 @@ final class GuaranteesPageTest {
     @Test
     void eachSectionHasATestOfTheFirstStage() throws IOException {
         Map<String, String> sources = sources();
-        List<String> sections = SECTION.splitAsStream(Files.readString(HOME.resolve("docs/guarantees.md")))
+        List<String> sections = SECTION.splitAsStream(Files.readString(HOME.resolve("docs/reference/guarantees.md")))
                 .skip(1)
                 .toList();
         assertThat(sections).hasSizeGreaterThan(10);
@@ -45,7 +45,7 @@ final class GuaranteesPageTest {
     /** The source of each test class, by its simple name. */
     private static Map<String, String> sources() throws IOException {
         Map<String, String> sources = new HashMap<>();
-        try (Stream<Path> modules = Files.list(HOME)) {
+        try (Stream<Path> modules = Files.walk(HOME, 2)) {
             for (Path folder : modules.map(module -> module.resolve("src/test/java"))
                     .filter(Files::isDirectory)
                     .toList()) {

@@ -8,9 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Holds {@code docs/errors.md} equal to the catalogue; {@code -Dmillrace.rewrite=true} writes it anew. */
+/** Holds {@code docs/reference/errors.md} equal to the catalogue; {@code -Dmillrace.rewrite=true} writes it anew. */
 final class ErrorReferenceTest {
-    private static final Path PAGE = Path.of("..", "docs", "errors.md");
+    private static final Path PAGE = Path.of("..", "docs", "reference", "errors.md");
 
     @Test
     void pageSaysWhatTheCatalogueSays() throws IOException {

@@ -7,9 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Holds {@code docs/api.md} equal to the protocol's files; {@code -Dmillrace.rewrite=true} rewrites it. */
+/** Holds {@code docs/reference/api.md} equal to the protocol's files; {@code -Dmillrace.rewrite=true} rewrites it. */
 final class ApiReferenceTest {
-    private static final Path PAGE = Path.of("..", "docs", "api.md");
+    private static final Path PAGE = Path.of("..", "docs", "reference", "api.md");
     private static final Path FILES = Path.of("src/main/protobuf/millrace/v1");
 
     private static String rendered() throws IOException {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** The application of docs/spring-boot.md, compiled and run as it stands there, with health and metrics. The build runs this with Spring Boot 3.5 and with 4. */
+/** The application of docs/develop/spring-boot.md, compiled and run as it stands there, with health and metrics. The build runs this with Spring Boot 3.5 and with 4. */
 @Timeout(400)
 @ExtendWith(MillraceExtension.class)
 class SpringBootPageTest {
@@ -33,7 +33,7 @@ class SpringBootPageTest {
 
     @Test
     void runsAsTheDocumentationHasIt(Sandbox millrace, @TempDir Path directory) throws Exception {
-        Matcher program = PROGRAM.matcher(Files.readString(Path.of("../docs/spring-boot.md")));
+        Matcher program = PROGRAM.matcher(Files.readString(Path.of("../docs/develop/spring-boot.md")));
         assertThat(program.find()).isTrue();
         Path source = directory.resolve("Shop.java");
         Files.writeString(source, program.group(1));
@@ -88,7 +88,7 @@ class SpringBootPageTest {
                         assertThat(health.isUp()).as("%s", health).isTrue();
                         assertThat(application.containsBean("millraceHealthIndicator"))
                                 .isTrue();
-                        System.out.println("the application of docs/spring-boot.md works with Spring Boot "
+                        System.out.println("the application of docs/develop/spring-boot.md works with Spring Boot "
                                 + SpringBootVersion.getVersion());
                     });
         }

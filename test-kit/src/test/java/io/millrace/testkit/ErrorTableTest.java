@@ -45,7 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What people do wrong, and the error that they get for it: the code that docs/errors.md explains, and what it is about. None is a timeout that hides the cause.
+ * What people do wrong, and the error that they get for it: the code that docs/reference/errors.md explains, and what it is about. None is a timeout that hides the cause.
  */
 @Timeout(10)
 @ExtendWith(MillraceExtension.class)

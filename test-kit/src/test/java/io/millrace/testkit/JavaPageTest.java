@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What docs/java.md shows: every example compiles, the first program runs, and the tables list every setting. */
+/** What docs/develop/java.md shows: every example compiles, the first program runs, and the tables list every setting. */
 @Timeout(400)
 @ExtendWith(MillraceExtension.class)
 class JavaPageTest {
@@ -43,7 +43,7 @@ class JavaPageTest {
         """;
 
     private static String page() throws IOException {
-        return Files.readString(Path.of("../docs/java.md"));
+        return Files.readString(Path.of("../docs/develop/java.md"));
     }
 
     @Test

@@ -40,7 +40,7 @@ final class ClusterSecureCommand extends ListingCommand {
     @Override
     protected void check() {
         if (!isCheck) {
-            throw usage("--check must be given: the setting 'security' secures a broker (docs/security.md)");
+            throw usage("--check must be given: the setting 'security' secures a broker (docs/operate/security.md)");
         }
     }
 

@@ -45,7 +45,7 @@ public final class Brokers {
             return Finding.warning(
                     "versions",
                     "the brokers are of " + String.join(" and ", versions),
-                    "That is well during an upgrade: finish it, one broker after the other (docs/upgrade.md).");
+                    "That is well during an upgrade: finish it, one broker after the other (docs/operate/upgrade.md).");
         }
         return versions.contains(own)
                 ? Finding.ok("versions", "the brokers and this tool are of " + own)

@@ -23,7 +23,7 @@ final class ClusterSecurity {
                     Finding.warning(
                             SUBJECT,
                             found,
-                            "Set 'security' to the same value on all brokers, and restart those that differ (docs/security.md)."));
+                            "Set 'security' to the same value on all brokers, and restart those that differ (docs/operate/security.md)."));
         }
         return Optional.of(
                 levels.isSecured() || isLocal(cluster)
@@ -31,7 +31,7 @@ final class ClusterSecurity {
                         : Finding.warning(
                                 SUBJECT,
                                 found + ": every client that reaches the brokers can read and delete everything",
-                                "Secure the cluster (docs/security.md), or keep its network closed."));
+                                "Secure the cluster (docs/operate/security.md), or keep its network closed."));
     }
 
     private static boolean isLocal(ClusterDescription cluster) {

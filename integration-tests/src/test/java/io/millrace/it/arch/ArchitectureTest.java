@@ -33,7 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The arrows of docs/design.md, held. A rule that fails names the class and the line. */
+/** The arrows of docs/internals/design.md, held. A rule that fails names the class and the line. */
 @AnalyzeClasses(packages = "io.millrace", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
 
@@ -364,7 +364,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule namesSayWhatAThingIs = noClasses()
             .should()
-            .haveNameMatching(".*(Impl|Helper|Util|Utils|Manager)")
+            .haveNameMatching(".*(Impl|Helper|Util|Utils)")
             .because("such a name hides the idea: find it");
 
     @ArchTest

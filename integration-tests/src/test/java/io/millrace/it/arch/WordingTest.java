@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Words that hide the standard term (docs/terms.md) become fewer. {@code wording.txt} has a limit for each. With
+ * Words that hide the standard term (docs/reference/glossary.md) become fewer. {@code wording.txt} has a limit for each. With
  * {@code -Dmillrace.rewrite=true} this test lowers the limits to today's counts.
  */
 final class WordingTest {
@@ -23,7 +23,7 @@ final class WordingTest {
 
     private static List<Path> sources() throws IOException {
         List<Path> found = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(HOME)) {
+        try (Stream<Path> modules = Files.walk(HOME, 2)) {
             for (Path module : modules.toList()) {
                 Path code = module.resolve("src/main/java");
                 if (Files.isDirectory(code)) {
@@ -33,9 +33,9 @@ final class WordingTest {
                 }
             }
         }
-        try (Stream<Path> pages = Files.list(HOME.resolve("docs"))) {
-            // terms.md names the words, to say what to write instead.
-            pages.filter(file -> file.toString().endsWith(".md") && !file.endsWith("terms.md"))
+        try (Stream<Path> pages = Files.walk(HOME.resolve("docs"), 2)) {
+            // glossary.md names the words, to say what to write instead.
+            pages.filter(file -> file.toString().endsWith(".md") && !file.endsWith("glossary.md"))
                     .forEach(found::add);
         }
         found.add(HOME.resolve("README.md"));
@@ -75,7 +75,7 @@ final class WordingTest {
             Files.write(LIMITS, lines);
         }
         limits.forEach((word, limit) -> assertThat(counts.getOrDefault(word, 0))
-                .as("'%s' in code and documentation; docs/terms.md says what to write", word)
+                .as("'%s' in code and documentation; docs/reference/glossary.md says what to write", word)
                 .isLessThanOrEqualTo(limit));
     }
 }

@@ -1,0 +1,234 @@
+package io.millrace.broker.admin;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.ops.BrokerStatus;
+import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.ReplicaState;
+import io.millrace.broker.placement.Move;
+import io.millrace.broker.placement.Spread;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * The operator's changes to which brokers have replicas. Each call changes the placement of replicas in the metadata
+ * and returns the moves that follow from it. The leader of the metadata then executes the moves. Each call can be
+ * repeated. Thread safe. A call blocks for the metadata's timeout at most. It throws
+ * {@link io.millrace.error.FaultException}: UNKNOWN_BROKER, BROKER_NOT_EMPTY, REPLICATION_UNSUPPORTED, INVALID_REQUEST,
+ * and as {@link MetadataShard}.
+ */
+public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
+    /**
+     * Spreads the replicas evenly over all brokers, this one included. A broker that was being drained stays in the
+     * cluster.
+     */
+    public List<Move> add(Caller caller, int broker) {
+        return caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("add broker " + broker)
+                .get(() -> add(broker));
+    }
+
+    private List<Move> add(int broker) {
+        member(broker);
+        ClusterImage image = metadata.setState(broker, BrokerEntry.State.ACTIVE);
+        return place(image, Spread.even(image));
+    }
+
+    /**
+     * Moves all replicas and leaders off a broker. REPLICATION_UNSUPPORTED where the other brokers cannot take them.
+     */
+    public List<Move> drain(Caller caller, int broker) {
+        return caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("drain broker " + broker)
+                .get(() -> drain(broker));
+    }
+
+    private List<Move> drain(int broker) {
+        member(broker);
+        SortedSet<Integer> homeless = Spread.homeless(metadata.image(), broker);
+        if (!homeless.isEmpty()) {
+            throw Fault.of(
+                            ErrorCode.REPLICATION_UNSUPPORTED,
+                            resource(broker),
+                            "No other broker can take the replicas of shards " + homeless
+                                    + ": each has a replica of them, or is drained. Start another broker first.")
+                    .asException();
+        }
+        ClusterImage image = metadata.setState(broker, BrokerEntry.State.DRAINING);
+        return place(image, Spread.awayFromDraining(image));
+    }
+
+    /** Replaces a broker, running or dead, by another one in every shard, and drains the replaced broker. */
+    public List<Move> replace(Caller caller, int broker, int successor) {
+        return caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("replace broker " + broker + " by " + successor)
+                .get(() -> replace(broker, successor));
+    }
+
+    private List<Move> replace(int broker, int successor) {
+        member(broker);
+        BrokerEntry next = member(successor);
+        if (broker == successor || next.state() != BrokerEntry.State.ACTIVE) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            resource(successor),
+                            "A broker is replaced by another one that is active.")
+                    .asException();
+        }
+        List<Move> moves =
+                new ArrayList<>(place(metadata.image(), Spread.replace(metadata.image(), broker, successor)));
+        ClusterImage image = metadata.setState(broker, BrokerEntry.State.DRAINING);
+        moves.addAll(place(image, Spread.awayFromDraining(image)));
+        return moves;
+    }
+
+    /**
+     * Ends a broker's membership for good. BROKER_NOT_EMPTY while the broker has a replica; SHARD_UNAVAILABLE while a
+     * shard has no leader that can confirm that the broker has none.
+     */
+    public void remove(Caller caller, int broker) {
+        caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("remove broker " + broker)
+                .run(() -> remove(broker));
+    }
+
+    private void remove(int broker) {
+        BrokerEntry entry = known(broker);
+        if (entry.state() == BrokerEntry.State.REMOVED) {
+            return;
+        }
+        for (ShardEntry shard : metadata.image().shards().values()) {
+            if (shard.replicas().contains(broker)) {
+                throw notEmpty(broker, "Shard " + shard.id() + " is to have a replica there. Drain the broker first.");
+            }
+        }
+        checkThatItIsNoMember(broker);
+        if (entry.state() == BrokerEntry.State.ACTIVE) {
+            // This broker never had a replica.
+            metadata.setState(broker, BrokerEntry.State.DRAINING);
+        }
+        metadata.setState(broker, BrokerEntry.State.REMOVED);
+    }
+
+    /**
+     * Refuses the certificates of a broker whose validity begins before this time. INVALID_REQUEST while the broker uses
+     * such a certificate: it would lose its connections to the others. A broker that does not respond may have one.
+     */
+    public void revokeCertificates(Caller caller, int broker, long sinceMillis) {
+        caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("revoke the certificates of broker " + broker + " before " + Instant.ofEpochMilli(sinceMillis))
+                .run(() -> revokeCertificates(broker, sinceMillis));
+    }
+
+    private void revokeCertificates(int broker, long sinceMillis) {
+        member(broker);
+        Formats.require(Formats.SECOND, metadata.image(), "Revoking certificates");
+        BrokerStatus status = health.look().brokers().get(broker);
+        if (status != null && status.certificateBeginMillis() < sinceMillis) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            resource(broker),
+                            "Broker " + broker + " still uses a certificate that would be revoked. Copy the new one to"
+                                    + " its machine, wait 10 seconds, and try again.")
+                    .asException();
+        }
+        metadata.revokeCertificates(broker, sinceMillis);
+    }
+
+    /**
+     * Checks the Raft members that the leaders of all shards report. The metadata alone is not enough: it contains the
+     * intended placement.
+     */
+    private void checkThatItIsNoMember(int broker) {
+        ClusterHealth.View view = health.look();
+        Set<Integer> clear = new TreeSet<>();
+        for (BrokerStatus status : view.brokers().values()) {
+            for (ReplicaState replica : status.replicas()) {
+                if (replica.leading() && !replica.members().isEmpty()) {
+                    if (replica.members().stream()
+                            .anyMatch(member -> member.seat().brokerId() == broker)) {
+                        throw notEmpty(
+                                broker,
+                                "Shard " + replica.shard() + " still has a replica there. Wait until it has moved.");
+                    }
+                    clear.add(replica.shard());
+                }
+            }
+        }
+        for (int shard : metadata.image().shards().keySet()) {
+            if (!clear.contains(shard)) {
+                throw Fault.of(
+                                ErrorCode.SHARD_UNAVAILABLE,
+                                "shard/" + shard,
+                                "It has no leader that could say that broker " + broker
+                                        + " has no replica of it. Try again.")
+                        .asException();
+            }
+        }
+    }
+
+    private static io.millrace.error.FaultException notEmpty(int broker, String why) {
+        return Fault.of(ErrorCode.BROKER_NOT_EMPTY, resource(broker), why).asException();
+    }
+
+    private List<Move> place(ClusterImage before, Map<Integer, List<Integer>> placement) {
+        List<Move> moves = new ArrayList<>();
+        placement.forEach((shard, replicas) -> {
+            ShardEntry entry = before.shards().get(shard);
+            Set<Integer> from = new TreeSet<>(entry == null ? List.of() : entry.replicas());
+            Set<Integer> to = new TreeSet<>(replicas);
+            to.removeAll(from);
+            from.removeAll(replicas);
+            metadata.place(shard, replicas);
+            if (!to.isEmpty()) {
+                moves.add(new Move(shard, to, from, "placed", false));
+            }
+        });
+        return moves;
+    }
+
+    private BrokerEntry known(int broker) {
+        BrokerEntry entry = metadata.image().brokers().get(broker);
+        if (entry == null) {
+            throw Fault.of(
+                            ErrorCode.UNKNOWN_BROKER,
+                            resource(broker),
+                            "Broker " + broker
+                                    + " is not in the cluster. Start it with cluster.seeds of this cluster: it joins by"
+                                    + " itself.")
+                    .asException();
+        }
+        return entry;
+    }
+
+    private BrokerEntry member(int broker) {
+        BrokerEntry entry = known(broker);
+        if (entry.state() == BrokerEntry.State.REMOVED || entry.peer() == null) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            resource(broker),
+                            entry.peer() == null
+                                    ? "The broker is standalone."
+                                    : "Broker " + broker + " was removed from the cluster, for good.")
+                    .asException();
+        }
+        return entry;
+    }
+
+    private static String resource(int broker) {
+        return "broker/" + broker;
+    }
+}

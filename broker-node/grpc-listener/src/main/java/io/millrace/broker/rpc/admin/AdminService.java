@@ -1,0 +1,557 @@
+package io.millrace.broker.rpc.admin;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.cluster.LeaderTable.Leader;
+import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.core.LeaderWait;
+import io.millrace.broker.admin.BrokerChanges;
+import io.millrace.broker.admin.Finalization;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Bounds;
+import io.millrace.broker.metadata.routing.Numbers;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.ops.BrokerStatus;
+import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.History;
+import io.millrace.broker.ops.ReplicaState;
+import io.millrace.broker.placement.Move;
+import io.millrace.broker.rpc.call.AnswerMemory;
+import io.millrace.broker.rpc.call.Callers;
+import io.millrace.broker.rpc.call.Deadlines;
+import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.call.Unary;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.replication.RetentionOutlook;
+import io.millrace.v1.AddPartitionsRequest;
+import io.millrace.v1.AddPartitionsResponse;
+import io.millrace.v1.AdminServiceGrpc;
+import io.millrace.v1.AlterTopicConfigRequest;
+import io.millrace.v1.AlterTopicConfigResponse;
+import io.millrace.v1.BrokerDescription;
+import io.millrace.v1.ChangeBrokerRequest;
+import io.millrace.v1.ChangeBrokerResponse;
+import io.millrace.v1.CreateTopicRequest;
+import io.millrace.v1.CreateTopicResponse;
+import io.millrace.v1.DeleteTopicRequest;
+import io.millrace.v1.DeleteTopicResponse;
+import io.millrace.v1.DescribeClusterRequest;
+import io.millrace.v1.DescribeClusterResponse;
+import io.millrace.v1.DescribeTopicRequest;
+import io.millrace.v1.DescribeTopicResponse;
+import io.millrace.v1.Endpoint;
+import io.millrace.v1.EraseRecordsRequest;
+import io.millrace.v1.EraseRecordsResponse;
+import io.millrace.v1.FinalizeFormatsRequest;
+import io.millrace.v1.FinalizeFormatsResponse;
+import io.millrace.v1.HistorySeries;
+import io.millrace.v1.ListTopicsRequest;
+import io.millrace.v1.ListTopicsResponse;
+import io.millrace.v1.PartitionDescription;
+import io.millrace.v1.PartitionRetention;
+import io.millrace.v1.ReadHistoryRequest;
+import io.millrace.v1.ReadHistoryResponse;
+import io.millrace.v1.ReplicaDescription;
+import io.millrace.v1.ShardDescription;
+import io.millrace.v1.ShardMove;
+import io.millrace.v1.TopicDescription;
+import io.millrace.v1.TrimTopicRequest;
+import io.millrace.v1.TrimTopicResponse;
+import io.millrace.v1.VerifyReplicasRequest;
+import io.millrace.v1.VerifyReplicasResponse;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The gRPC service for topics and the cluster. It only translates between messages and the core. */
+public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
+    /** Maximum wait for the bounds of partitions, so that callers are soon notified of a shard without a leader. */
+    private static final Duration BOUNDS_PATIENCE = Duration.ofSeconds(2);
+
+    /** Maximum length of a list of settings or figures. Far fewer of them exist. */
+    private static final int MAX_KEYS = 1_000;
+
+    /** Maximum length of a list of partitions, topics, groups or queues. */
+    private static final int MAX_ITEMS = 100_000;
+
+    private static final Numbers NONE = new Numbers(0, 0);
+
+    private final MetadataShard metadata;
+    private final Partitions partitions;
+    private final Topics topics;
+    private final Errors errors;
+    private final Deadlines deadlines;
+    private final ClusterHealth health;
+    private final VerifyCalls verifyCalls;
+    private final EraseCalls eraseCalls;
+    private final BrokerChanges brokerChanges;
+    private final History history;
+    private final int brokerId;
+    private final String version;
+    private final InstantSource wallClock;
+    private final Finalization finalization;
+    private final LeaderWait leaderWait;
+
+    public AdminService(
+            MetadataShard metadata,
+            Partitions partitions,
+            Topics topics,
+            Errors errors,
+            Deadlines deadlines,
+            ClusterHealth health,
+            VerifyCalls verifyCalls,
+            EraseCalls eraseCalls,
+            BrokerChanges brokerChanges,
+            History history,
+            int brokerId,
+            String version,
+            InstantSource wallClock,
+            LeaderWait leaderWait) {
+        this.metadata = metadata;
+        this.partitions = partitions;
+        this.topics = topics;
+        this.errors = errors;
+        this.deadlines = deadlines;
+        this.health = health;
+        this.verifyCalls = verifyCalls;
+        this.eraseCalls = eraseCalls;
+        this.brokerChanges = brokerChanges;
+        this.history = history;
+        this.brokerId = brokerId;
+        this.version = version;
+        this.wallClock = wallClock;
+        this.leaderWait = leaderWait;
+        this.finalization = new Finalization(metadata, health);
+    }
+
+    @Override
+    public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            requireAtMost(MAX_KEYS, request.getConfigCount(), "config", Topic.resource(request.getName()));
+            Topics.Request wanted = new Topics.Request(
+                    request.getName(),
+                    request.getPartitions(),
+                    request.getReplication(),
+                    placement(request),
+                    request.getConfigMap(),
+                    request.getBeside());
+            Topic topic = topics.create(Callers.current(), wanted, request.getValidateOnly(), deadlines.ofCall());
+            return CreateTopicResponse.newBuilder().setTopic(description(topic)).build();
+        });
+    }
+
+    /** Checks the length of a list before any work is done for its elements. */
+    private static void requireAtMost(int max, int count, String field, String resource) {
+        if (count > max) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            resource,
+                            "The request has " + count + " elements in '" + field + "'. The maximum is " + max + ".",
+                            new Fault.LimitHit(field, max, count))
+                    .asException();
+        }
+    }
+
+    /** Returns null for the default. */
+    private static @Nullable Placement placement(CreateTopicRequest request) {
+        return switch (request.getPlacement()) {
+            case RANGES -> request.getExplicitPlacement() ? Placement.RANGES : null;
+            case MODULO -> Placement.MODULO;
+            case CLIENT -> Placement.CLIENT;
+            case UNRECOGNIZED ->
+                throw Errors.invalid(
+                                Topic.resource(request.getName()),
+                                "Placement " + request.getPlacementValue() + " is not known to this broker.")
+                        .asException();
+        };
+    }
+
+    @Override
+    public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            Caller caller = Callers.current();
+            List<Topic> visible = metadata.image().topicsByName(caller.namespace()).stream()
+                    .filter(topic -> caller.may(Operation.DESCRIBE, Resource.topic(topic.name())))
+                    .toList();
+            TopicPage page = TopicPage.of(visible, request);
+            AnswerMemory.reserve(
+                    page.bytes(),
+                    "The topics have too many partitions for one answer. Update the client: newer ones read the list"
+                            + " page by page (page_size). Or leave the partitions out (without_partitions).");
+            ListTopicsResponse.Builder response =
+                    ListTopicsResponse.newBuilder().setTotal(page.total()).setHasMore(page.hasMore());
+            page.topics()
+                    .forEach(topic -> response.addTopics(
+                            description(topic, request.getWithoutPartitions() ? NONE : Numbers.ALL, Map.of())));
+            return response.build();
+        });
+    }
+
+    @Override
+    public void describeTopic(DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> responses) {
+        leaderWait.then(
+                request.getLeaderWaitMillis() > 0 ? shards(request) : Set.of(),
+                request.getLeaderWaitMillis(),
+                Context.current().wrap(() -> answer(request, responses)));
+    }
+
+    /** Returns the shards of the requested partitions; none if the answer is an error. */
+    private Set<Integer> shards(DescribeTopicRequest request) {
+        Topic topic = metadata.image().topic(Callers.current().qualify(request.getName()));
+        return topic == null || !Callers.current().may(Operation.DESCRIBE, Resource.topic(topic.name()))
+                ? Set.of()
+                : topic.partitions().stream().map(Topic.Partition::shard).collect(Collectors.toSet());
+    }
+
+    private void answer(DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            Topic topic = partitions.topic(Callers.current(), request.getName());
+            if (request.getFromPartition() < 0 || request.getMaxPartitions() < 0) {
+                throw Errors.invalid(topic.resource(), "from_partition and max_partitions are not negative.")
+                        .asException();
+            }
+            Numbers wanted = Numbers.of(request.getFromPartition(), request.getMaxPartitions());
+            return DescribeTopicResponse.newBuilder()
+                    .setTopic(description(
+                            topic,
+                            wanted,
+                            request.getWithoutBounds()
+                                    ? Map.of()
+                                    : topics.bounds(topic, wanted, deadlines.ofCallAtMost(BOUNDS_PATIENCE))))
+                    .build();
+        });
+    }
+
+    @Override
+    public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            topics.delete(Callers.current(), request.getName(), deadlines.ofCall());
+            return DeleteTopicResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void alterTopicConfig(AlterTopicConfigRequest request, StreamObserver<AlterTopicConfigResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            requireAtMost(MAX_KEYS, request.getSetCount(), "set", Topic.resource(request.getName()));
+            requireAtMost(MAX_KEYS, request.getResetCount(), "reset", Topic.resource(request.getName()));
+            Topic topic = topics.alter(
+                    Callers.current(),
+                    request.getName(),
+                    request.getSetMap(),
+                    request.getResetList(),
+                    request.getValidateOnly());
+            return AlterTopicConfigResponse.newBuilder()
+                    .setTopic(description(topic))
+                    .build();
+        });
+    }
+
+    @Override
+    public void addPartitions(AddPartitionsRequest request, StreamObserver<AddPartitionsResponse> responses) {
+        Unary.answer(
+                responses,
+                errors,
+                () -> AddPartitionsResponse.newBuilder()
+                        .setTopic(description(topics.addPartitions(
+                                Callers.current(),
+                                request.getName(),
+                                request.getCount(),
+                                request.getValidateOnly(),
+                                deadlines.ofCall())))
+                        .build());
+    }
+
+    @Override
+    public void trimTopic(TrimTopicRequest request, StreamObserver<TrimTopicResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            requireAtMost(MAX_ITEMS, request.getPartitionsCount(), "partitions", Topic.resource(request.getName()));
+            Map<Integer, Long> starts = new TreeMap<>();
+            request.getPartitionsList().forEach(one -> starts.merge(one.getPartition(), one.getLogStart(), Math::max));
+            TrimTopicResponse.Builder response = TrimTopicResponse.newBuilder();
+            topics.trim(Callers.current(), request.getName(), starts, deadlines.ofCall())
+                    .forEach((number, start) ->
+                            response.addPartitionsBuilder().setPartition(number).setLogStart(start));
+            return response.build();
+        });
+    }
+
+    private TopicDescription description(Topic topic) {
+        return description(topic, Numbers.ALL, Map.of());
+    }
+
+    private TopicDescription description(Topic topic, Numbers wanted, Map<Integer, Bounds> bounds) {
+        TopicDescription.Builder description = TopicDescription.newBuilder()
+                .setName(topic.name())
+                .setId(IdBytes.of(topic.id()))
+                .setPlacement(
+                        switch (topic.placement()) {
+                            case RANGES -> io.millrace.v1.Placement.RANGES;
+                            case MODULO -> io.millrace.v1.Placement.MODULO;
+                            case CLIENT -> io.millrace.v1.Placement.CLIENT;
+                        })
+                .setReplication(topic.replication())
+                .setPartitionCount(topic.partitions().size());
+        if (Callers.current().may(Operation.DESCRIBE_CONFIGS, Resource.topic(topic.name()))) {
+            description
+                    .putAllConfig(topic.config())
+                    .putAllEffectiveConfig(topics.effectiveConfig(topic).asMap());
+        }
+        wanted.within(topic.partitions().size())
+                .forEach(number -> description.addPartitions(partition(topic, number, bounds.get(number))));
+        return description.build();
+    }
+
+    private PartitionDescription partition(Topic topic, int number, @Nullable Bounds bounds) {
+        Topic.Partition partition = topic.partitions().get(number);
+        PartitionDescription.Builder description = PartitionDescription.newBuilder()
+                .setPartition(number)
+                .setShard(partition.shard())
+                .setLeader(-1)
+                .setLeaderEpoch(-1)
+                .setKeyLow(partition.keys().low())
+                .setKeyHigh(partition.keys().high());
+        Leader leader = partitions.leader(partition.shard());
+        if (leader.broker() != LeaderTable.UNKNOWN) {
+            Topic.Link last = partition.chain().get(partition.chain().size() - 1);
+            description.setLeader(leader.broker());
+            description.setLeaderEpoch(Math.toIntExact(last.epochBase() + leader.term()));
+        }
+        if (bounds != null) {
+            description
+                    .setLogStart(bounds.logStart())
+                    .setLogEnd(bounds.logEnd())
+                    .setRecords(bounds.records())
+                    .setBytes(bounds.bytes())
+                    .setRetention(retention(bounds.retention()));
+        }
+        return description.build();
+    }
+
+    private static PartitionRetention retention(RetentionOutlook outlook) {
+        PartitionRetention.Builder retention = PartitionRetention.newBuilder()
+                .setOldestMillis(outlook.oldestMillis())
+                .setExpiresMillis(outlook.expiresMillis());
+        boolean seesGroups = Callers.current().may(Operation.DESCRIBE, Resource.CLUSTER);
+        outlook.pins()
+                .forEach(pin -> retention
+                        .addPinsBuilder()
+                        .setGroupId(seesGroups ? IdBytes.of(pin.group()) : ByteString.EMPTY)
+                        .setOffset(pin.offset()));
+        return retention.build();
+    }
+
+    @Override
+    public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            ClusterImage image = metadata.image();
+            DescribeClusterResponse.Builder response =
+                    DescribeClusterResponse.newBuilder().setVersion(version).setProtocol(Gate.PROTOCOL);
+            if (image.clusterId() != null) {
+                response.setClusterId(IdBytes.of(image.clusterId()));
+            }
+            ClusterHealth.View view = request.getWithHealth() ? health.look() : health.glance();
+            image.brokers().values().forEach(broker -> response.addBrokers(description(broker, view)));
+            if (Callers.current().may(Operation.DESCRIBE, Resource.CLUSTER)) {
+                image.shards().values().forEach(shard -> response.addShards(description(shard, view)));
+                response.addAllProblems(view.problems());
+                view.moves().forEach(move -> response.addMoves(description(move)));
+            }
+            return response.setFormats(image.formats())
+                    .setNowMillis(wallClock.millis())
+                    .build();
+        });
+    }
+
+    /** Whether the caller may describe the topic, group or queue of a series. */
+    private static boolean sees(Caller caller, History.Name name) {
+        String kind = name.figure().substring(0, Math.max(0, name.figure().indexOf('.')));
+        return !name.of().name().isEmpty()
+                && switch (kind) {
+                    case "topic" ->
+                        caller.may(Operation.DESCRIBE, Resource.topic(name.of().name()));
+                    case "group" ->
+                        caller.may(Operation.DESCRIBE, Resource.group(name.of().name()));
+                    case "queue" ->
+                        caller.may(Operation.DESCRIBE, Resource.queue(name.of().name()));
+                    default -> false;
+                };
+    }
+
+    @Override
+    public void readHistory(ReadHistoryRequest request, StreamObserver<ReadHistoryResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            requireAtMost(MAX_KEYS, request.getFiguresCount(), "figures", "");
+            requireAtMost(MAX_ITEMS, request.getOfCount(), "of", "");
+            // Set.copyOf takes quadratic time for names with the same hash code.
+            Set<String> figures = new HashSet<>(request.getFiguresList());
+            Set<String> of = new HashSet<>(request.getOfList());
+            Caller caller = Callers.current();
+            boolean seesAll = caller.may(Operation.MONITOR, Resource.CLUSTER);
+            History.Look look = history.look(
+                    caller,
+                    name -> (seesAll || sees(caller, name))
+                            && (figures.isEmpty() || figures.contains(name.figure()))
+                            && (of.isEmpty() || of.contains(name.of().name())),
+                    request.getSamples());
+            ReadHistoryResponse.Builder response = ReadHistoryResponse.newBuilder()
+                    .setBroker(brokerId)
+                    .setNewestMillis(look.newestMillis())
+                    .setStepMillis((int) History.STEP.toMillis());
+            for (History.Series series : look.series()) {
+                HistorySeries.Builder one = response.addSeriesBuilder()
+                        .setFigure(series.name().figure())
+                        .setOf(series.name().of().name());
+                for (double value : series.values()) {
+                    one.addValues(value);
+                }
+            }
+            return response.build();
+        });
+    }
+
+    @Override
+    public void verifyReplicas(VerifyReplicasRequest request, StreamObserver<VerifyReplicasResponse> responses) {
+        verifyCalls.run(request, (ServerCallStreamObserver<VerifyReplicasResponse>) responses);
+    }
+
+    @Override
+    public void eraseRecords(EraseRecordsRequest request, StreamObserver<EraseRecordsResponse> responses) {
+        eraseCalls.run(request, (ServerCallStreamObserver<EraseRecordsResponse>) responses);
+    }
+
+    @Override
+    public void changeBroker(ChangeBrokerRequest request, StreamObserver<ChangeBrokerResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            List<Move> moves = change(request);
+            ChangeBrokerResponse.Builder response = ChangeBrokerResponse.newBuilder();
+            moves.forEach(move -> response.addMoves(description(move)));
+            return response.build();
+        });
+    }
+
+    @Override
+    public void finalizeFormats(FinalizeFormatsRequest request, StreamObserver<FinalizeFormatsResponse> responses) {
+        Unary.answer(
+                responses,
+                errors,
+                () -> FinalizeFormatsResponse.newBuilder()
+                        .setFormats(finalization.finish(Callers.current()))
+                        .build());
+    }
+
+    private List<Move> change(ChangeBrokerRequest request) {
+        int broker = request.getBroker();
+        return switch (request.getChange()) {
+            case ADD -> brokerChanges.add(Callers.current(), broker);
+            case DRAIN -> brokerChanges.drain(Callers.current(), broker);
+            case REPLACE -> brokerChanges.replace(Callers.current(), broker, request.getSuccessor());
+            case REMOVE -> {
+                brokerChanges.remove(Callers.current(), broker);
+                yield List.of();
+            }
+            case REVOKE_CERTIFICATES -> {
+                brokerChanges.revokeCertificates(Callers.current(), broker, request.getCertificatesSinceMillis());
+                yield List.of();
+            }
+            case BROKER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
+                throw Errors.invalid(
+                                "broker/" + broker,
+                                "Change " + request.getChangeValue() + " is not known to this broker.")
+                        .asException();
+        };
+    }
+
+    private static ShardMove description(Move move) {
+        return ShardMove.newBuilder()
+                .setShard(move.shard())
+                .addAllFrom(new TreeSet<>(move.from()))
+                .addAllTo(new TreeSet<>(move.to()))
+                .setState(move.state())
+                .setWaits(move.waits())
+                .build();
+    }
+
+    private static BrokerDescription description(BrokerEntry broker, ClusterHealth.View view) {
+        BrokerDescription.Builder description = BrokerDescription.newBuilder()
+                .setId(broker.id())
+                .setRack(broker.rack())
+                .setState(broker.state().name().toLowerCase(Locale.ROOT))
+                .setReachable(view.reachable().contains(broker.id()))
+                .setSecurity(
+                        switch (broker.security()) {
+                            case OPEN -> "off";
+                            case BROKERS -> "brokers";
+                            case ALL -> "on";
+                        });
+        BrokerEntry.Listener client = broker.client();
+        if (client != null) {
+            description.setEndpoint(Endpoint.newBuilder().setHost(client.host()).setPort(client.port()));
+        }
+        broker.listeners().stream()
+                .filter(one -> one.protocol().equals("kafka"))
+                .forEach(one -> description.addKafkaEndpoints(
+                        Endpoint.newBuilder().setHost(one.host()).setPort(one.port())));
+        Peer peer = broker.peer();
+        if (peer != null) {
+            description
+                    .setClusterPort(peer.clusterPort())
+                    .setRaftPort(peer.raftPort())
+                    .setPayloadPort(peer.payloadPort());
+        }
+        BrokerStatus status = view.brokers().get(broker.id());
+        if (status != null) {
+            description
+                    .setVersion(status.build().version())
+                    .setFormats(status.build().formats());
+        }
+        return description.build();
+    }
+
+    private ShardDescription description(ShardEntry entry, ClusterHealth.View view) {
+        Leader leader = partitions.leader(entry.id());
+        ShardDescription.Builder description = ShardDescription.newBuilder()
+                .setId(entry.id())
+                .setKind(entry.kind().name().toLowerCase(Locale.ROOT))
+                .setLeader(leader.broker())
+                .setTerm(leader.term())
+                .setAppliedIndex(view.appliedIndex(entry.id(), leader.broker(), brokerId));
+        for (int broker : entry.replicas()) {
+            ReplicaState replica = view.replica(entry.id(), broker);
+            ReplicaDescription.Builder one =
+                    ReplicaDescription.newBuilder().setBroker(broker).setAppliedIndex(-1);
+            if (replica != null) {
+                one.setAppliedIndex(replica.appliedIndex())
+                        .setLag(Math.max(0, description.getAppliedIndex() - replica.appliedIndex()))
+                        .setProblem(replica.quarantined());
+            } else if (view.isComplete()) {
+                one.setProblem("does not answer");
+            }
+            description.addReplicas(one);
+        }
+        return description.build();
+    }
+}

@@ -1,0 +1,383 @@
+package io.millrace.broker.config;
+
+import io.millrace.broker.cluster.Address;
+import io.millrace.error.ErrorCode;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates a {@link BrokerConfig}. Later sources take precedence: defaults, the YAML file, environment variables
+ * ({@code MILLRACE_LISTEN_PORT}), {@code key=value} pairs of the command line. An unknown key or a value out of range
+ * is an error in every source.
+ */
+public final class ConfigLoader {
+    private static final String ENVIRONMENT_PREFIX = "MILLRACE_";
+
+    /** Variables with our prefix that are not settings: they belong to the launcher. */
+    private static final List<String> FOREIGN_VARIABLES = List.of(
+            "MILLRACE_HOME",
+            "MILLRACE_JAVA_OPTS",
+            "MILLRACE_HEAP",
+            "MILLRACE_NO_BUILD",
+            "MILLRACE_BOOTSTRAP",
+            "MILLRACE_CA",
+            "MILLRACE_SERVER_NAME",
+            "MILLRACE_TOKEN_FILE",
+            "MILLRACE_LOG_FORMAT",
+            "MILLRACE_LOG_LEVEL");
+
+    /**
+     * Variables that Kubernetes sets in each container for a service of the namespace whose name begins with
+     * "millrace".
+     */
+    private static final Pattern SERVICE_NAME =
+            Pattern.compile(".*_SERVICE_(HOST|PORT(_.*)?)|.*_PORT_\\d+_(TCP|UDP|SCTP)_(PROTO|PORT|ADDR)");
+
+    private static final Pattern SERVICE_URL = Pattern.compile("(tcp|udp|sctp)://.*");
+
+    /** Stands for the value "auto" of a number. */
+    private static final int AUTOMATIC = Integer.MIN_VALUE;
+
+    private static final Set<String> OWN_HOSTS = Set.of("localhost", "127.0.0.1", "[::1]");
+
+    private final int processors;
+    private final long heapBytes;
+    private final Map<String, Value> values = new HashMap<>();
+    private @Nullable Path folder;
+
+    private record Value(String text, String origin) {}
+
+    /**
+     * @param processors of this machine; {@code auto} values are computed from them
+     * @param heapBytes of this machine, likewise
+     */
+    public ConfigLoader(int processors, long heapBytes) {
+        this.processors = processors;
+        this.heapBytes = heapBytes;
+    }
+
+    public ConfigLoader file(Path file) {
+        byte[] yaml;
+        try {
+            yaml = Files.readAllBytes(file);
+        } catch (NoSuchFileException e) {
+            throw new ConfigException(ErrorCode.INVALID_CONFIG, "There is no configuration file " + file + ".");
+        } catch (IOException e) {
+            throw new ConfigException(
+                    ErrorCode.INVALID_CONFIG, "The configuration file " + file + " cannot be read: " + e.getMessage());
+        }
+        folder = file.toAbsolutePath().getParent();
+        return yaml(yaml, file.toString());
+    }
+
+    ConfigLoader yaml(byte[] yaml, String name) {
+        SettingsFile.read(yaml, name).forEach((key, entry) -> put(key, entry.value(), name + ", line " + entry.line()));
+        return this;
+    }
+
+    public ConfigLoader environment(Map<String, String> environment) {
+        Map<String, String> keys = new HashMap<>();
+        Settings.all().forEach(setting -> keys.put(setting.environmentVariable(), setting.key()));
+        environment.forEach((variable, text) -> {
+            String key = keys.get(variable);
+            if (isOfService(variable, text)) {
+                return;
+            }
+            if (key != null) {
+                put(key, text, "environment variable " + variable);
+            } else if (variable.startsWith(ENVIRONMENT_PREFIX) && !FOREIGN_VARIABLES.contains(variable)) {
+                throw unknown(variable, "environment variable", keys.keySet());
+            }
+        });
+        return this;
+    }
+
+    /**
+     * Whether a variable belongs to a Kubernetes service. {@code MILLRACE_HTTP_PORT=tcp://10.0.0.1:80} belongs to a
+     * service called millrace-http, and is no port to listen on.
+     */
+    private static boolean isOfService(String variable, String text) {
+        return SERVICE_NAME.matcher(variable).matches()
+                || SERVICE_URL.matcher(text).matches();
+    }
+
+    /** @param pair {@code key=value}, as on the command line */
+    public ConfigLoader set(String pair) {
+        int equals = pair.indexOf('=');
+        if (equals <= 0) {
+            throw new ConfigException(
+                    ErrorCode.INVALID_CONFIG, "'" + pair + "' is not key=value, such as listen.port=7070.");
+        }
+        return set(pair.substring(0, equals).strip(), pair.substring(equals + 1));
+    }
+
+    public ConfigLoader set(String key, String text) {
+        put(key, text, "command line");
+        return this;
+    }
+
+    private void put(String key, String text, String origin) {
+        List<String> known = Settings.all().stream().map(Setting::key).toList();
+        if (!known.contains(key)) {
+            throw unknown(key, origin, known);
+        }
+        values.put(key, new Value(text, origin));
+    }
+
+    private static ConfigException unknown(String key, String origin, Iterable<String> known) {
+        Optional<String> suggestion = Spelling.closest(key, known);
+        return new ConfigException(
+                ErrorCode.UNKNOWN_CONFIG,
+                "There is no setting '" + key + "' (" + origin + ")."
+                        + suggestion.map(s -> " Did you mean '" + s + "'?").orElse("")
+                        + " docs/reference/configuration.md lists all settings.");
+    }
+
+    /** @throws ConfigException naming the first key that is missing or wrong */
+    public BrokerConfig load() {
+        String directory = value(Settings.DATA_DIRECTORY);
+        if (directory.isEmpty()) {
+            throw Settings.DATA_DIRECTORY.refused("is empty");
+        }
+        if (directory.equals("~") || directory.startsWith("~/")) {
+            throw Settings.DATA_DIRECTORY.refused(
+                    "'" + directory + "' begins with ~, which only a shell replaces: write the home directory in full");
+        }
+        BrokerConfig config = new BrokerConfig(
+                Path.of(directory).toAbsolutePath().normalize(),
+                new BrokerConfig.Listen(
+                        value(Settings.LISTEN_HOST),
+                        value(Settings.LISTEN_PORT),
+                        value(Settings.ADVERTISED_HOST),
+                        value(Settings.ADVERTISED_PORT),
+                        list(Settings.CONSOLE_HOSTS)),
+                value(Settings.HTTP_PORT),
+                new BrokerConfig.Cluster(clusterId(), value(Settings.BROKER_ID), value(Settings.RACK)),
+                peers(),
+                new BrokerConfig.Copies(
+                        value(Settings.RETAINED_ENTRIES), value(Settings.RETAINED_BYTES), value(Settings.COPY_RATE)),
+                new BrokerConfig.Storage(
+                        valueOr(Settings.SHARDS, Math.max(1, Math.min(2, processors / 4))),
+                        value(Settings.SEGMENT_BYTES),
+                        value(Settings.DISK_RESERVE),
+                        value(Settings.REWRITE_RATE),
+                        value(Settings.SCRUB_RATE),
+                        value(Settings.SCRUB_INTERVAL)),
+                new BrokerConfig.Limits(
+                        Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
+                        Math.toIntExact(value(Settings.MAX_RESPONSE_BYTES)),
+                        valueOr(
+                                Settings.BYTES_IN_FLIGHT,
+                                Math.max(16L << 20, Math.min(heapBytes / 5, spareHeapThird()))),
+                        value(Settings.MAX_CALLS),
+                        value(Settings.MAX_PARTITIONS),
+                        value(Settings.CONNECTIONS),
+                        value(Settings.CONNECTIONS_PER_ADDRESS),
+                        value(Settings.CONNECTIONS_WITHOUT_LOGIN),
+                        value(Settings.PARTITIONS),
+                        value(Settings.GROUPS),
+                        value(Settings.PRODUCER_EXPIRY),
+                        value(Settings.STALL_TIME)),
+                new BrokerConfig.Defaults(
+                        valueOr(Settings.DEFAULT_PARTITIONS, 4),
+                        valueOr(Settings.DEFAULT_PARTITIONS, 1),
+                        isPlacedByModulo(),
+                        value(Settings.REQUEST_TIMEOUT),
+                        value(Settings.RETENTION_TIME),
+                        value(Settings.RETENTION_BYTES)),
+                kafka(),
+                amqp(),
+                new BrokerConfig.Tls(
+                        Security.of(value(Settings.SECURITY)),
+                        folder,
+                        value(Settings.TLS_CERTIFICATE),
+                        value(Settings.TLS_KEY),
+                        value(Settings.TLS_AUTHORITIES),
+                        value(Settings.TLS_CLIENT_AUTHORITIES)),
+                oidc(),
+                new BrokerConfig.Audit(value(Settings.AUDIT_FILE), value(Settings.AUDIT_FILE_BYTES)),
+                value(Settings.STOP_GRACE));
+        if (config.defaults().partitions() > config.limits().maxPartitionsPerTopic()) {
+            throw Settings.DEFAULT_PARTITIONS.refused("is above " + Settings.MAX_PARTITIONS.key());
+        }
+        return config;
+    }
+
+    private BrokerConfig.Kafka kafka() {
+        // Kafka's clients need the port on every broker of a cluster, so a member has no usual one.
+        ProtocolPort port = protocolPort(
+                Settings.KAFKA_PORT, Settings.KAFKA_HOST, BrokerConfig.Kafka.USUAL_PORT, peers().isStandalone());
+        String advertisedHost = value(Settings.KAFKA_ADVERTISED_HOST);
+        int outsidePort = value(Settings.KAFKA_OUTSIDE_PORT);
+        return new BrokerConfig.Kafka(
+                port,
+                advertisedHost.isEmpty() && !port.isRequired() ? port.host() : advertisedHost,
+                value(Settings.KAFKA_ADVERTISED_PORT),
+                isTrue(Settings.KAFKA_CREATE_TOPICS),
+                value(Settings.KAFKA_IDLE_TIME),
+                Math.toIntExact(valueOr(
+                        Settings.KAFKA_MAX_REQUEST_BYTES, Math.min(100L << 20, Math.max(1L << 20, spareHeapThird())))),
+                valueOr(Settings.KAFKA_THREADS, Math.max(1, processors / 4)),
+                new BrokerConfig.KafkaGroups(
+                        value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),
+                new BrokerConfig.KafkaOutside(
+                        port.isRequired() ? outsidePort : -1,
+                        value(Settings.KAFKA_OUTSIDE_ADVERTISED_HOST),
+                        value(Settings.KAFKA_OUTSIDE_ADVERTISED_PORT)));
+    }
+
+    /** @param hasUsual whether {@code auto} can mean the usual port for this broker */
+    private ProtocolPort protocolPort(Setting<Integer> port, Setting<String> host, int usual, boolean hasUsual) {
+        int number = valueOr(port, AUTOMATIC);
+        if (number != AUTOMATIC) {
+            return ProtocolPort.of(value(host), number);
+        }
+        // Brokers on free ports, such as those of tests, have clients that know them: the usual port stays free.
+        return hasUsual && value(Settings.LISTEN_PORT) != 0 ? ProtocolPort.usual(usual) : ProtocolPort.NONE;
+    }
+
+    /** Returns a third of the heap that is left beside the broker's own objects and a few messages of the maximum size. */
+    private long spareHeapThird() {
+        return (heapBytes - (160L << 20)) / 3;
+    }
+
+    private BrokerConfig.Amqp amqp() {
+        return new BrokerConfig.Amqp(
+                protocolPort(Settings.AMQP_PORT, Settings.AMQP_HOST, BrokerConfig.Amqp.USUAL_PORT, true),
+                value(Settings.AMQP_PRODUCT),
+                value(Settings.AMQP_HEARTBEAT),
+                value(Settings.AMQP_ACK_WINDOW),
+                value(Settings.AMQP_KEEP_DONE_TIME),
+                value(Settings.AMQP_KEEP_DONE_BYTES));
+    }
+
+    private BrokerConfig.Oidc oidc() {
+        String issuer = value(Settings.OIDC_ISSUER);
+        if (issuer.isEmpty()) {
+            return BrokerConfig.Oidc.NONE;
+        }
+        String audience = value(Settings.OIDC_AUDIENCE);
+        if (audience.isEmpty()) {
+            throw Settings.OIDC_AUDIENCE.refused("is empty, so tokens for other programs would be logins here");
+        }
+        String authorities = value(Settings.OIDC_AUTHORITIES);
+        return new BrokerConfig.Oidc(
+                issuer,
+                audience,
+                keys(value(Settings.OIDC_KEYS)),
+                authorities.isEmpty() ? null : absolute(authorities),
+                value(Settings.OIDC_USER_CLAIM),
+                value(Settings.OIDC_ROLES_CLAIM),
+                value(Settings.OIDC_ADMIN_ROLE));
+    }
+
+    private Path absolute(String file) {
+        return (folder == null ? Path.of(file) : folder.resolve(file)).toAbsolutePath();
+    }
+
+    /** Plain http would let the network choose the keys. */
+    private URI keys(String place) {
+        if (place.isEmpty()) {
+            throw Settings.OIDC_KEYS.refused("is empty");
+        }
+        if (!place.contains("://")) {
+            return absolute(place).toUri();
+        }
+        try {
+            URI address = new URI(place);
+            boolean isLocal =
+                    "http".equals(address.getScheme()) && OWN_HOSTS.contains(String.valueOf(address.getHost()));
+            if (isLocal || "https".equals(address.getScheme())) {
+                return address;
+            }
+        } catch (URISyntaxException e) {
+            throw Settings.OIDC_KEYS.refused(String.valueOf(e.getMessage()));
+        }
+        throw Settings.OIDC_KEYS.refused("'" + place + "' is neither a file nor an https address");
+    }
+
+    private List<String> list(Setting<String> setting) {
+        return Stream.of(value(setting).split(",", -1))
+                .map(String::strip)
+                .filter(item -> !item.isEmpty())
+                .toList();
+    }
+
+    private boolean isPlacedByModulo() {
+        return switch (value(Settings.DEFAULT_PLACEMENT).toLowerCase(Locale.ROOT)) {
+            case "modulo" -> true;
+            case "ranges" -> false;
+            default -> throw Settings.DEFAULT_PLACEMENT.refused("is neither ranges nor modulo");
+        };
+    }
+
+    private boolean isTrue(Setting<String> setting) {
+        return switch (value(setting).toLowerCase(Locale.ROOT)) {
+            case "true" -> true;
+            case "false" -> false;
+            default -> throw setting.refused("is neither true nor false");
+        };
+    }
+
+    private BrokerConfig.Peers peers() {
+        List<Address> seeds;
+        try {
+            seeds = Address.parseList(value(Settings.SEEDS));
+        } catch (IllegalArgumentException e) {
+            throw Settings.SEEDS.refused(String.valueOf(e.getMessage()));
+        }
+        String host = value(Settings.CLUSTER_HOST);
+        return new BrokerConfig.Peers(
+                seeds,
+                host.isEmpty() ? value(Settings.LISTEN_HOST) : host,
+                value(Settings.CLUSTER_ADVERTISED_HOST),
+                value(Settings.CLUSTER_PORT),
+                value(Settings.RAFT_PORT),
+                value(Settings.PAYLOAD_PORT));
+    }
+
+    private @Nullable UUID clusterId() {
+        String text = value(Settings.CLUSTER_ID);
+        if (text.isEmpty()) {
+            return null;
+        }
+        try {
+            return UUID.fromString(text);
+        } catch (IllegalArgumentException e) {
+            throw Settings.CLUSTER_ID.refused("'" + text + "' is not a UUID");
+        }
+    }
+
+    private <T extends Comparable<? super T>> T value(Setting<T> setting) {
+        Value value = values.get(setting.key());
+        String standard = setting.defaultText();
+        if (value != null) {
+            return setting.parse(value.text(), value.origin());
+        }
+        if (standard == null) {
+            throw setting.refused("is not set");
+        }
+        return setting.parse(standard, "default");
+    }
+
+    private <T extends Comparable<? super T>> T valueOr(Setting<T> setting, T automatic) {
+        Value value = values.get(setting.key());
+        return value == null || value.text().strip().equals(Settings.AUTO)
+                ? automatic
+                : setting.parse(value.text(), value.origin());
+    }
+}
