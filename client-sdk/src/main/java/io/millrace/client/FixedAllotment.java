@@ -4,7 +4,7 @@ import io.millrace.client.lanes.Progress;
 import java.util.Set;
 
 /** Partitions without a group: they never change, and nothing is committed. */
-final class FixedAllotment implements Allotment {
+final class FixedAllotment implements PartitionSource {
     private final Consumer consumer;
     private final WorkQueue queue;
     private final long intervalNanos;

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by the reader's thread. Claims and commits block while a shard has no leader. They run on another thread and
  * return their results as orders, so that the other partitions continue.
  */
-final class GroupAllotment implements Allotment {
+final class GroupAllotment implements PartitionSource {
     private static final Logger LOG = LoggerFactory.getLogger(GroupAllotment.class);
     private static final int MAX_METADATA_CHARS = 4096;
 

@@ -3,7 +3,7 @@ package io.millrace.client;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.consume.PartitionId;
 import io.millrace.client.member.GroupMember;
-import io.millrace.client.member.InHand;
+import io.millrace.client.member.InProgress;
 import io.millrace.client.member.MemberSettings;
 import io.millrace.time.Time;
 import java.time.Duration;
@@ -44,7 +44,7 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
             Profile profile,
             Consumer consumer,
             Handling handling,
-            Supplier<Map<PartitionId, InHand>> inHand,
+            Supplier<Map<PartitionId, InProgress>> inHand,
             Executor orders,
             boolean mayLose,
             Duration commitInterval,

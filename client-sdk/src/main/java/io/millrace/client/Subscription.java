@@ -25,8 +25,8 @@ public final class Subscription implements AutoCloseable {
     /** How long handlers may take to end after an interrupt. */
     private static final long INTERRUPTED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Intake intake;
-    private final Allotment allotment;
+    private final RecordFeeder intake;
+    private final PartitionSource allotment;
     private final WorkQueue queue;
     private final Duration drainTimeout;
     private final List<Thread> workers;
@@ -37,8 +37,8 @@ public final class Subscription implements AutoCloseable {
 
     /** @param afterwards runs when all handlers have ended */
     Subscription(
-            Intake intake,
-            Allotment allotment,
+            RecordFeeder intake,
+            PartitionSource allotment,
             WorkQueue queue,
             Duration drainTimeout,
             List<Thread> workers,

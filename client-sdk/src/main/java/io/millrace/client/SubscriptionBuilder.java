@@ -311,15 +311,15 @@ public final class SubscriptionBuilder {
         for (Runnable each : work.apply(queue, new Settling(queue, policy))) {
             threads.add(daemon(each, name + "-worker-" + (threads.size() + 1)));
         }
-        Intake intake = new Intake(reader, queue, maxParked);
+        RecordFeeder intake = new RecordFeeder(reader, queue, maxParked);
         String ofGroup = group;
-        Allotment allotment = ofGroup == null
+        PartitionSource allotment = ofGroup == null
                 ? new FixedAllotment(reader, queue, partitions, start, commitInterval.toNanos(), System::nanoTime)
                 : member(ofGroup, reader, queue, intake, name);
         return new Subscription(intake, allotment, queue, drainTimeout, threads, atEnd, name);
     }
 
-    private Allotment member(String ofGroup, Consumer reader, WorkQueue queue, Intake intake, String name) {
+    private PartitionSource member(String ofGroup, Consumer reader, WorkQueue queue, RecordFeeder intake, String name) {
         queue.onQuiet(intake::wakeup);
         return client.members()
                 .join(

@@ -9,7 +9,7 @@ import io.millrace.client.lanes.Poison;
 import io.millrace.client.lanes.Progress;
 import io.millrace.client.lanes.Retries;
 import io.millrace.client.lanes.Track;
-import io.millrace.client.member.InHand;
+import io.millrace.client.member.InProgress;
 import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -377,16 +377,17 @@ final class WorkQueue implements Handling {
     // ---- for any thread
 
     /** Returns the number of records that are being handled, and the age of the oldest one, by partition. */
-    Map<PartitionId, InHand> inHand() {
+    Map<PartitionId, InProgress> inHand() {
         lock.lock();
         try {
             long now = time.nanos();
-            Map<PartitionId, InHand> hands = new HashMap<>();
+            Map<PartitionId, InProgress> hands = new HashMap<>();
             tracks.forEach((partition, track) -> {
                 int running = lanes.running(track);
                 if (running > 0) {
                     long oldest = TimeUnit.NANOSECONDS.toMillis(now - lanes.oldestNanos(track, now));
-                    hands.put(new PartitionId(partition.topic(), partition.partition()), new InHand(running, oldest));
+                    hands.put(
+                            new PartitionId(partition.topic(), partition.partition()), new InProgress(running, oldest));
                 }
             });
             return hands;

@@ -43,7 +43,7 @@ class DelayedMessagesIT {
     private static final Duration STEP = Duration.ofDays(3);
 
     /** Of the memory of broker, client and test together. */
-    private static final long MOST_GROWTH = 64 << 20;
+    private static final long MAX_GROWTH = 64 << 20;
 
     private static final Duration PATIENCE = Duration.ofSeconds(60).plusMillis(MESSAGES);
 
@@ -91,7 +91,7 @@ class DelayedMessagesIT {
             System.out.printf(
                     "queue: %,d messages for some time in 30 days, -Dmillrace.seed=%d: none early, none lost, none twice; while they waited the heap grew by %.1f MB; %.1f s to publish them, %.1f s for the 30 days%n",
                     MESSAGES, SEED, growth / 1e6, published, (System.nanoTime() - begin) / 1e9);
-            assertThat(growth).isLessThan(MOST_GROWTH);
+            assertThat(growth).isLessThan(MAX_GROWTH);
         }
     }
 

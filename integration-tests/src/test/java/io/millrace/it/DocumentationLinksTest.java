@@ -60,7 +60,16 @@ final class DocumentationLinksTest {
 
     private static List<Path> pages(Path root) throws IOException {
         List<Path> pages = new ArrayList<>();
-        for (String folder : List.of("", "docs", "docs/start", "docs/develop", "docs/operate", "docs/reference", "docs/internals", "docs/internals/decisions", "deploy/demo")) {
+        for (String folder : List.of(
+                "",
+                "docs",
+                "docs/start",
+                "docs/develop",
+                "docs/operate",
+                "docs/reference",
+                "docs/internals",
+                "docs/internals/decisions",
+                "deploy/demo")) {
             try (Stream<Path> files = Files.walk(root.resolve(folder), 1, FileVisitOption.FOLLOW_LINKS)) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
             }

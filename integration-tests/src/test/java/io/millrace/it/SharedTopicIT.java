@@ -35,7 +35,7 @@ class SharedTopicIT {
     private static final int GROUPS = 5;
     private static final int MESSAGES = Integer.getInteger("millrace.messages", 5_000);
     private static final int VALUE_BYTES = 1_024;
-    private static final int MOST_BYTES = 60;
+    private static final int MAX_BYTES = 60;
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     @Test
@@ -67,7 +67,7 @@ class SharedTopicIT {
                     "queue: %d queues and %d groups on one topic of %,d messages of 1 KiB (%.1f MB): %.2f MB more of payload, %.1f bytes for each message that a queue has had and not done%n",
                     QUEUES, GROUPS, MESSAGES, payload / 1e6, morePayload / 1e6, each);
             assertThat(morePayload).as("no copy, not even one").isLessThan(payload / 10);
-            assertThat(each).isLessThan(MOST_BYTES);
+            assertThat(each).isLessThan(MAX_BYTES);
         } finally {
             broker.close();
         }

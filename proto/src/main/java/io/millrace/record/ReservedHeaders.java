@@ -9,7 +9,7 @@ public final class ReservedHeaders {
     private static final long LONGEST_DELAY_MILLIS = 366L * 24 * 3_600_000;
 
     /** The number of digits of {@link #LONGEST_DELAY_MILLIS}. */
-    private static final int MOST_DIGITS = 11;
+    private static final int MAX_DIGITS = 11;
 
     /** The maximum priority; the minimum is 0. */
     public static final int HIGHEST_PRIORITY = 31;
@@ -94,7 +94,7 @@ public final class ReservedHeaders {
     }
 
     private static long decimal(byte @Nullable [] digits) {
-        if (digits == null || digits.length == 0 || digits.length > MOST_DIGITS) {
+        if (digits == null || digits.length == 0 || digits.length > MAX_DIGITS) {
             return -1;
         }
         long number = 0;

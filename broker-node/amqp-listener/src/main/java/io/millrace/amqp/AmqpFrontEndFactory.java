@@ -4,7 +4,7 @@ import io.millrace.amqp.core.AmqpQueues;
 import io.millrace.amqp.core.ExchangesByVhost;
 import io.millrace.amqp.core.Publisher;
 import io.millrace.amqp.core.QueueCare;
-import io.millrace.amqp.core.QueueWays;
+import io.millrace.amqp.core.QueueRouter;
 import io.millrace.amqp.server.AmqpServer;
 import io.millrace.amqp.server.Services;
 import io.millrace.broker.config.BrokerConfig;
@@ -14,9 +14,9 @@ import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.frontend.FrontEnd;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
-import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -54,7 +54,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
     }
 
     @Override
-    public FrontEnd start(BrokerConfig config, Core core, Surroundings around) {
+    public FrontEnd start(BrokerConfig config, Core core, FrontEndContext around) {
         BrokerConfig.Limits limits = config.limits();
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
                 Math.max(1, Runtime.getRuntime().availableProcessors() / 4), NioIoHandler.newFactory());
@@ -69,7 +69,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                         loops,
                         core.logins(),
                         around.nanos());
-        QueueWays ways = new QueueWays(core, others, around.calls(), around.nanos());
+        QueueRouter ways = new QueueRouter(core, others, around.calls(), around.nanos());
         AmqpQueues queues = new AmqpQueues(core, config, ways, around.health(), around.calls(), around.nanos());
         Publisher publisher = new Publisher(core, ways, loops, around.calls(), InstantSource.system(), around.nanos());
         ExchangesByVhost exchanges = new ExchangesByVhost(core, queues, around.calls());
@@ -131,7 +131,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         }
     }
 
-    private static void repeat(Surroundings around, Runnable task, Duration pause) {
+    private static void repeat(FrontEndContext around, Runnable task, Duration pause) {
         var unused = around.timers()
                 .scheduleWithFixedDelay(
                         () -> around.calls().execute(task), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);

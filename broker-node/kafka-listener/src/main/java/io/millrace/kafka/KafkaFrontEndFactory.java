@@ -6,9 +6,9 @@ import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
 import io.millrace.broker.frontend.FrontEnd;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
-import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.error.FaultException;
@@ -54,7 +54,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
     private static final int FRAME_OVERHEAD_BYTES = 1 << 20;
 
     /** The minimum of the frame limit: a group's assignment may have 8 MiB. */
-    private static final int LEAST_FRAME_BYTES = 9 << 20;
+    private static final int MIN_FRAME_BYTES = 9 << 20;
 
     private static final int BULK_CALLS = 2;
     private static final int GROUP_CALLS = 32;
@@ -71,7 +71,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
     }
 
     @Override
-    public FrontEnd start(BrokerConfig config, Core core, Surroundings around) {
+    public FrontEnd start(BrokerConfig config, Core core, FrontEndContext around) {
         BrokerConfig.Kafka kafka = config.kafka();
         BrokerConfig.Limits limits = config.limits();
         Traffic traffic = new Traffic(around.nanos());
@@ -205,12 +205,12 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
             int port,
             BrokerConfig config,
             Core core,
-            Surroundings around,
+            FrontEndContext around,
             Apis apis,
             Executor workers,
             Traffic traffic) {
         BrokerConfig.Limits limits = config.limits();
-        int frameBytes = Math.max(LEAST_FRAME_BYTES, limits.maxBatchBytes() + FRAME_OVERHEAD_BYTES);
+        int frameBytes = Math.max(MIN_FRAME_BYTES, limits.maxBatchBytes() + FRAME_OVERHEAD_BYTES);
         return KafkaServer.start(
                 new KafkaServer.Settings(
                         new InetSocketAddress(host(config), port),

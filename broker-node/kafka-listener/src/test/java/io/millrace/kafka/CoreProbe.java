@@ -5,9 +5,9 @@ import io.millrace.broker.config.Setting;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEnd;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
-import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +34,7 @@ public final class CoreProbe implements FrontEndFactory {
     }
 
     @Override
-    public FrontEnd start(BrokerConfig config, Core core, Surroundings around) {
+    public FrontEnd start(BrokerConfig config, Core core, FrontEndContext around) {
         BY_KAFKA_PORT.put(config.kafka().port().number(), core);
         return new FrontEnd() {
             @Override

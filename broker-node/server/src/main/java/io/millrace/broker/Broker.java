@@ -2,6 +2,7 @@ package io.millrace.broker;
 
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.admin.BrokerChanges;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.cluster.SilentBrokers;
@@ -15,9 +16,9 @@ import io.millrace.broker.copy.ReplicaCopies;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.frontend.FrontEnd;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
-import io.millrace.broker.frontend.Surroundings;
 import io.millrace.broker.group.GroupCoordinator;
 import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.host.DataDirectory;
@@ -26,7 +27,6 @@ import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.Opening;
 import io.millrace.broker.login.AdminToken;
 import io.millrace.broker.member.ActiveMember;
-import io.millrace.broker.admin.BrokerChanges;
 import io.millrace.broker.member.Membership;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.member.PeerReplicas;
@@ -288,7 +288,7 @@ public final class Broker implements AutoCloseable {
         SilentBrokers silent = joined == null ? new SilentBrokers(blocking) : joined.silentBrokers();
         List<BrokerEntry.Listener> more = startFrontEnds(
                 core,
-                new Surroundings(
+                new FrontEndContext(
                         health(own),
                         silent,
                         metrics,
@@ -560,7 +560,7 @@ public final class Broker implements AutoCloseable {
      * Starts the front ends of other modules that the configuration enables. Returns the addresses at which clients
      * reach them.
      */
-    private List<BrokerEntry.Listener> startFrontEnds(Core core, Surroundings around) {
+    private List<BrokerEntry.Listener> startFrontEnds(Core core, FrontEndContext around) {
         List<BrokerEntry.Listener> listeners = new ArrayList<>();
         Set<Setting<?>> installed = new HashSet<>();
         BrokerConfig decided = Security.resolved(config, around.tls().level());

@@ -27,13 +27,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Samples metrics that are not counted continuously: the lag of groups, and the sizes of topics and queues. They go
- * into the metrics, for the {@value #MOST_OF_A_KIND} largest of each kind, and with other figures into the history.
+ * into the metrics, for the {@value #MAX_OF_A_KIND} largest of each kind, and with other figures into the history.
  * Runs on one thread.
  */
 final class Sampler {
     private static final Logger LOG = LoggerFactory.getLogger(Sampler.class);
 
-    private static final int MOST_OF_A_KIND = 1_000;
+    private static final int MAX_OF_A_KIND = 1_000;
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
@@ -166,7 +166,7 @@ final class Sampler {
     private static <T> List<T> largest(List<T> all, ToDoubleFunction<T> size) {
         return all.stream()
                 .sorted(Comparator.comparingDouble(size).reversed())
-                .limit(MOST_OF_A_KIND)
+                .limit(MAX_OF_A_KIND)
                 .toList();
     }
 

@@ -14,7 +14,7 @@ import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.broker.tls.TestCertificates;
 import io.millrace.replication.RaftVoter;
-import io.millrace.replication.call.PeerCalls;
+import io.millrace.replication.call.CallTransport;
 import io.millrace.replication.peer.greeting.Hello;
 import io.millrace.replication.peer.greeting.HelloAnswer;
 import io.millrace.replication.peer.greeting.HelloRefusal;
@@ -266,8 +266,8 @@ final class BrokerRevocationTest {
                                 .setId(RaftDirectory.groupId(cluster, 0).toByteString())))
                 .build()
                 .toByteArray();
-        try (PeerCalls calls =
-                PeerCalls.start("test", "127.0.0.1", 0, tls.peers(), (kind, body) -> new CompletableFuture<>())) {
+        try (CallTransport calls =
+                CallTransport.start("test", "127.0.0.1", 0, tls.peers(), (kind, body) -> new CompletableFuture<>())) {
             CompletableFuture<ByteBuffer> answer =
                     calls.call(to.broker(), to.host(), to.raftPort(), RaftCall.VOTE.number, request);
             await().atMost(Duration.ofSeconds(20)).until(answer::isDone);

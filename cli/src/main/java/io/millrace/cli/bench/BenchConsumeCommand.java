@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
             "  millrace bench consume flights --clients 4 --warm-up 0 --seconds 60"
         })
 final class BenchConsumeCommand extends ListingCommand {
-    private static final int MOST_CLIENTS = 64;
+    private static final int MAX_CLIENTS = 64;
 
     @Parameters(paramLabel = "TOPIC", description = "What to read.")
     private String topic = "";
@@ -39,8 +39,8 @@ final class BenchConsumeCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        if (clients < 1 || clients > MOST_CLIENTS) {
-            throw usage("--clients must be between 1 and " + MOST_CLIENTS + ", not " + clients);
+        if (clients < 1 || clients > MAX_CLIENTS) {
+            throw usage("--clients must be between 1 and " + MAX_CLIENTS + ", not " + clients);
         }
         if (!timing.problem().isEmpty()) {
             throw usage(timing.problem());

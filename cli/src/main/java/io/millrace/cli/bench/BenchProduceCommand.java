@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
             "  millrace bench produce --partitions 1000 --seconds 60 -o json"
         })
 final class BenchProduceCommand extends ListingCommand {
-    private static final int MOST_CLIENTS = 256;
+    private static final int MAX_CLIENTS = 256;
 
     @Option(
             names = {"-c", "--clients"},
@@ -46,8 +46,8 @@ final class BenchProduceCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        if (clients < 1 || clients > MOST_CLIENTS) {
-            throw usage("--clients must be between 1 and " + MOST_CLIENTS + ", not " + clients);
+        if (clients < 1 || clients > MAX_CLIENTS) {
+            throw usage("--clients must be between 1 and " + MAX_CLIENTS + ", not " + clients);
         }
         if (!(rate >= 0 && rate <= 1e9)) {
             throw usage("--rate must be between 0 and 1000000000, not " + rate);

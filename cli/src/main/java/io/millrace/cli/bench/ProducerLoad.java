@@ -22,7 +22,7 @@ public final class ProducerLoad implements AutoCloseable {
     private static final Duration LAST_ACKS = Duration.ofSeconds(10);
 
     /** All producers share the buffer memory of one producer, but each has at least this much, for some batches. */
-    private static final long LEAST_BUFFER_BYTES = 4 << 20;
+    private static final long MIN_BUFFER_BYTES = 4 << 20;
 
     /** @param perSecond records of all producers together; 0: no limit */
     public record Shape(String topic, int producers, int recordBytes, double perSecond) {}
@@ -63,7 +63,7 @@ public final class ProducerLoad implements AutoCloseable {
     private void run() {
         ProducerConfig defaults = ProducerConfig.defaults();
         ProducerConfig config = defaults.toBuilder()
-                .bufferBytes(Math.max(LEAST_BUFFER_BYTES, defaults.bufferBytes() / shape.producers()))
+                .bufferBytes(Math.max(MIN_BUFFER_BYTES, defaults.bufferBytes() / shape.producers()))
                 .build();
         try (MillraceClient client = connections.get();
                 Producer producer = client.newProducer(config)) {

@@ -22,8 +22,8 @@ import java.util.function.LongSupplier;
 public final class Disk {
     private static final String SUBJECT = "disk";
     private static final int BLOCK = 4096;
-    private static final int MOST_FORCES = 200;
-    private static final long MOST_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final int MAX_FORCES = 200;
+    private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** The default of storage.disk-reserve. */
     private static final long RESERVE = 1L << 30;
@@ -130,7 +130,7 @@ public final class Disk {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             long begin = nanos.getAsLong();
             long end = begin;
-            while (micros.size() < MOST_FORCES && end - begin < MOST_NANOS) {
+            while (micros.size() < MAX_FORCES && end - begin < MAX_NANOS) {
                 long before = nanos.getAsLong();
                 channel.write(ByteBuffer.allocate(BLOCK), (long) micros.size() * BLOCK);
                 channel.force(false);

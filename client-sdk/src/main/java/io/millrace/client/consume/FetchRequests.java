@@ -41,7 +41,7 @@ final class FetchRequests {
      * Otherwise thousands of partitions could each wait in their own request, and use memory and capacity of the
      * broker.
      */
-    private static final int MOST_WAITING = 4;
+    private static final int MAX_WAITING = 4;
 
     /**
      * After this time beyond the maximum wait, the client checks whether another broker is the leader now. It cancels
@@ -89,7 +89,7 @@ final class FetchRequests {
         }
         behind.forEach((lane, parts) -> askBehind(lane, parts, now));
         caughtUp.forEach((lane, parts) -> {
-            if (lane.waiting() < MOST_WAITING) {
+            if (lane.waiting() < MAX_WAITING) {
                 send(lane, parts, CAUGHT_UP_BYTES, CAUGHT_UP_BYTES, true, now);
             }
         });

@@ -100,7 +100,7 @@ public final class Lanes<R> {
     public void finished(Item<R> item) {
         Lane<R> lane = stop(item);
         Track<R> track = lane.track;
-        letGo(lane.items.remove());
+        release(lane.items.remove());
         track.frontier.finish(item.offset);
         if (!lane.items.isEmpty()) {
             ready.add(lane);
@@ -157,11 +157,11 @@ public final class Lanes<R> {
     }
 
     private void drop(Lane<R> lane) {
-        lane.items.forEach(this::letGo);
+        lane.items.forEach(this::release);
         lane.items.clear();
     }
 
-    private void letGo(Item<R> item) {
+    private void release(Item<R> item) {
         heldRecords--;
         heldBytes -= item.bytes;
     }
@@ -215,7 +215,7 @@ public final class Lanes<R> {
         dropWaiting(pausing, track);
         for (Lane<R> each : track.lanes.values()) {
             while (each.items.size() > 1) {
-                letGo(each.items.removeLast());
+                release(each.items.removeLast());
             }
         }
     }

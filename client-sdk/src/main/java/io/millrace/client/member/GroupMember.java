@@ -48,7 +48,7 @@ public final class GroupMember {
 
     private final ClusterView cluster;
     private final MemberSettings settings;
-    private final Supplier<Map<PartitionId, InHand>> inHand;
+    private final Supplier<Map<PartitionId, InProgress>> inHand;
     private final Runnable onChange;
     private final LongSupplier machineNanos;
     private final RandomGenerator random;
@@ -87,7 +87,7 @@ public final class GroupMember {
     public GroupMember(
             ClusterView cluster,
             MemberSettings settings,
-            Supplier<Map<PartitionId, InHand>> inHand,
+            Supplier<Map<PartitionId, InProgress>> inHand,
             Runnable onChange,
             Time time,
             LongSupplier machineNanos,
@@ -252,12 +252,12 @@ public final class GroupMember {
     }
 
     private JoinRequest.Ping report(long count) {
-        Map<PartitionId, InHand> hands = inHand.get();
+        Map<PartitionId, InProgress> hands = inHand.get();
         JoinRequest.Ping.Builder ping = JoinRequest.Ping.newBuilder().setNumber(count);
         for (Duty each : duties.all()) {
-            InHand hand = hands.get(each.partition());
+            InProgress hand = hands.get(each.partition());
             if (hand != null) {
-                ping.addInHand(JoinRequest.InHand.newBuilder()
+                ping.addInHand(JoinRequest.InProgress.newBuilder()
                         .setTopicId(each.topicId())
                         .setPartition(each.partition().partition())
                         .setRecords(hand.records())

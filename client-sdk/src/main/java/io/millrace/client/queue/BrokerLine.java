@@ -26,8 +26,8 @@ final class BrokerLine {
     /** Maximum size of the messages that may arrive before earlier ones are handled. */
     private static final long CREDIT_BYTES = 16 << 20;
 
-    private static final int MOST_SETTLEMENTS = 1_000;
-    private static final int MOST_UNANSWERED = 8;
+    private static final int MAX_SETTLEMENTS = 1_000;
+    private static final int MAX_UNANSWERED = 8;
 
     private final Target target;
     private final BrokerAddress address;
@@ -216,9 +216,9 @@ final class BrokerLine {
      * Sends the collected settlements, many per request. Acknowledgements of consecutive offsets are combined into one.
      */
     void flush() {
-        while (!outbox.isEmpty() && unanswered.size() < MOST_UNANSWERED) {
+        while (!outbox.isEmpty() && unanswered.size() < MAX_UNANSWERED) {
             List<Said> some = new ArrayList<>();
-            while (!outbox.isEmpty() && some.size() < MOST_SETTLEMENTS) {
+            while (!outbox.isEmpty() && some.size() < MAX_SETTLEMENTS) {
                 some.add(outbox.remove());
             }
             List<List<Said>> runs = runs(some);

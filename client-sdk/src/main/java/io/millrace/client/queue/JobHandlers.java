@@ -21,7 +21,7 @@ final class JobHandlers {
     /** The worker prefetches messages for this processing time, estimated from recent messages. */
     private static final long AT_HAND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private static final int MOST_AT_HAND = 2_000;
+    private static final int MAX_AT_HAND = 2_000;
 
     private final JobSettings settings;
     private final JobHandler handler;
@@ -123,7 +123,7 @@ final class JobHandlers {
      */
     long free() {
         int capacity = settings.capacity();
-        long atHand = Math.min(MOST_AT_HAND, (long) (settings.concurrency() * AT_HAND_NANOS / Math.max(1, meanNanos)));
+        long atHand = Math.min(MAX_AT_HAND, (long) (settings.concurrency() * AT_HAND_NANOS / Math.max(1, meanNanos)));
         return capacity + (atHand > capacity ? atHand : 0) - atWork - waiting.size();
     }
 

@@ -54,7 +54,7 @@ class ArchitectureTest {
             "Finalization",
             "GroupAdmin",
             "GroupCoordinator",
-            "GroupLook",
+            "GroupInspector",
             "History",
             "JointRecords",
             "ParkedKeys",

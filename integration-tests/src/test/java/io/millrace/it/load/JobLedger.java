@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
 public final class JobLedger {
     public static final int POISON = 21;
 
-    private static final long MOST_WORK_NANOS = 2_000_000;
+    private static final long MAX_WORK_NANOS = 2_000_000;
 
     /** Timestamps are whole milliseconds. */
     private static final long EARLY_MILLIS = 2;
@@ -67,12 +67,12 @@ public final class JobLedger {
     }
 
     boolean work(String worker, QueueMessage message, long untilNanos) {
-        return work(worker, Told.of(message), untilNanos, MOST_WORK_NANOS);
+        return work(worker, Told.of(message), untilNanos, MAX_WORK_NANOS);
     }
 
     /** A worker has the message until then. Whether it succeeds. */
     public boolean work(String worker, long number, int attempt, long untilNanos) {
-        return work(worker, new Told(number, attempt, -1, 0, Long.MAX_VALUE), untilNanos, MOST_WORK_NANOS);
+        return work(worker, new Told(number, attempt, -1, 0, Long.MAX_VALUE), untilNanos, MAX_WORK_NANOS);
     }
 
     /** As above, for so long at most. An interrupt ends it without success. */

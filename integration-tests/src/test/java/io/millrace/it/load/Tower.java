@@ -21,7 +21,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class Tower {
     private static final int WORKERS = 16;
-    private static final int MOST_WORK_NANOS = 2_000_000;
+    private static final int MAX_WORK_NANOS = 2_000_000;
 
     private Tower() {}
 
@@ -63,7 +63,7 @@ public final class Tower {
     }
 
     private static void handle(ConsumerRecord record, OutputStream notes) throws IOException {
-        LockSupport.parkNanos(ThreadLocalRandom.current().nextInt(MOST_WORK_NANOS));
+        LockSupport.parkNanos(ThreadLocalRandom.current().nextInt(MAX_WORK_NANOS));
         String flight = new String(Objects.requireNonNull(record.value()), UTF_8);
         int origin = 0;
         for (char letter : field(flight, "origin").toCharArray()) {

@@ -24,18 +24,18 @@ final class Regrouping {
      * nearly as fast as whole files. Topics with few partitions have long runs, so their files need not be written
      * twice.
      */
-    static final int LEAST_RUN_BYTES = 16 << 10;
+    static final int MIN_RUN_BYTES = 16 << 10;
 
     /** Minimum files of a group. With fewer files, the runs of a partition would hardly become longer. */
-    static final int LEAST_FILES = 4;
+    static final int MIN_FILES = 4;
 
-    static final int MOST_FILES = 8;
+    static final int MAX_FILES = 8;
 
     private Set<Integer> files = Set.of();
     private @Nullable ExtentRow last;
 
     static boolean isScattered(Candidate candidate) {
-        return candidate.runs() > 0 && candidate.bytes() / candidate.runs() < LEAST_RUN_BYTES;
+        return candidate.runs() > 0 && candidate.bytes() / candidate.runs() < MIN_RUN_BYTES;
     }
 
     /** Returns the candidates outside the current group, and those of the group that must be removed at once. */
@@ -56,13 +56,13 @@ final class Regrouping {
                 ? candidates.stream()
                         .filter(Regrouping::isScattered)
                         .sorted(Comparator.comparingInt(Candidate::file))
-                        .limit(MOST_FILES)
+                        .limit(MAX_FILES)
                         .toList()
                 : candidates.stream()
                         .filter(candidate -> files.contains(candidate.file()))
                         .toList();
         boolean isRoom = group.stream().mapToLong(Candidate::liveBytes).sum() <= room;
-        if (files.isEmpty() && isRoom && group.size() >= LEAST_FILES) {
+        if (files.isEmpty() && isRoom && group.size() >= MIN_FILES) {
             files = group.stream().map(Candidate::file).collect(Collectors.toUnmodifiableSet());
         }
         return isRoom ? files : Set.of();

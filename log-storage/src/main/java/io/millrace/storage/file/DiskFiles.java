@@ -30,10 +30,10 @@ public final class DiskFiles implements FileOps {
     /** Fits a read of 1 MiB at any alignment. */
     private static final int READ_BYTES = (1 << 20) + 2 * ALIGNMENT;
 
-    private static final int MOST_READ_BUFFERS = 16;
+    private static final int MAX_READ_BUFFERS = 16;
 
     private final boolean direct;
-    private final AlignedBuffers readBuffers = new AlignedBuffers(READ_BYTES, MOST_READ_BUFFERS);
+    private final AlignedBuffers readBuffers = new AlignedBuffers(READ_BYTES, MAX_READ_BUFFERS);
     private final AtomicBoolean refusalLogged = new AtomicBoolean();
 
     private DiskFiles(boolean direct) {

@@ -32,7 +32,7 @@ class RegroupingTest {
                 .containsExactlyInAnyOrder(5, 6, 7, 8, 9, 10, 11, 12);
         assertThat(regrouping.next(scattered(7, 30), Long.MAX_VALUE))
                 .as("until they are empty")
-                .hasSize(Regrouping.MOST_FILES)
+                .hasSize(Regrouping.MAX_FILES)
                 .contains(5);
         assertThat(regrouping.others(scattered(12, 14))).containsExactly(file(13, 1000));
         assertThat(regrouping.others(List.of(new Candidate(12, 9, 9, true, 1))))

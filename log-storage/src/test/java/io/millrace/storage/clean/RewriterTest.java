@@ -73,7 +73,7 @@ class RewriterTest {
                 .as("one for each partition of two groups, and for each file that ended in the middle of one")
                 .isLessThanOrEqualTo(
                         20 + rig.files().stream().filter(ShardLog::isMoved).count());
-        assertThat(rig.rewriter.scatteredFiles()).isLessThan(Regrouping.LEAST_FILES);
+        assertThat(rig.rewriter.scatteredFiles()).isLessThan(Regrouping.MIN_FILES);
         assertThat(rig.rewriter.regroupedBytes())
                 .isEqualTo(rig.rewriter.movedBytes())
                 .isEqualTo(moved.size() * 1000L);

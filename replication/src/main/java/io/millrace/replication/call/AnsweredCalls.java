@@ -1,6 +1,6 @@
 package io.millrace.replication.call;
 
-import io.millrace.replication.net.ConnectionLimit;
+import io.millrace.replication.net.PeerConnectionLimit;
 import io.millrace.replication.net.Wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -19,11 +19,11 @@ final class AnsweredCalls extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(AnsweredCalls.class);
 
     private final CallHandler handler;
-    private final ConnectionLimit limit;
+    private final PeerConnectionLimit limit;
     private final Wire wire;
     private boolean isIntroduced;
 
-    AnsweredCalls(CallHandler handler, ConnectionLimit limit, Wire wire) {
+    AnsweredCalls(CallHandler handler, PeerConnectionLimit limit, Wire wire) {
         this.handler = handler;
         this.limit = limit;
         this.wire = wire;

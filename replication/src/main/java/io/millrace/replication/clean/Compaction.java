@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
  */
 public record Compaction(StoredBatches stored, PartitionId partition, Rules rules, int maxKeys, Pace pace) {
     /** Minimum size of new records that is worth a round. */
-    private static final long LEAST_BYTES = 1 << 20;
+    private static final long MIN_BYTES = 1 << 20;
 
     /**
      * The compaction settings of a topic.
@@ -102,7 +102,7 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         if (now.logEnd() <= cleaning.compactedTo()) {
             return false;
         }
-        return now.bytes() - cleaning.compactedBytes() >= Math.max(LEAST_BYTES, cleaning.compactedBytes())
+        return now.bytes() - cleaning.compactedBytes() >= Math.max(MIN_BYTES, cleaning.compactedBytes())
                 || nowMillis - TimeUnit.MICROSECONDS.toMillis(cleaning.compactedAtMicros()) >= rules.maxLagMillis();
     }
 

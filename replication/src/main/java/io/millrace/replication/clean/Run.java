@@ -21,7 +21,7 @@ final class Run {
     private static final int JOINED = 16;
 
     /** Maximum number of rows that one apply drops. */
-    private static final int MOST_REPLACED = 10_000;
+    private static final int MAX_REPLACED = 10_000;
 
     private final int leaderEpoch;
     private final List<ExtentRow> replaced = new ArrayList<>();
@@ -44,7 +44,7 @@ final class Run {
      */
     boolean takes(Stored next, boolean joins) {
         return (joins || batches.isEmpty())
-                && replaced.size() < MOST_REPLACED
+                && replaced.size() < MAX_REPLACED
                 && next.leaderEpoch() == leaderEpoch
                 && length < ENOUGH_BYTES
                 && (batches.isEmpty() || next.row().lastOffset() - lastOffset < Integer.MAX_VALUE);

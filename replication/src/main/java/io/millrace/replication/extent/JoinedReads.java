@@ -12,7 +12,7 @@ import java.util.List;
  * regrouping, it reads several at once. Used for one read, by one thread.
  */
 public final class JoinedReads {
-    private static final int MOST_BYTES = 256 << 10;
+    private static final int MAX_BYTES = 256 << 10;
 
     private final ShardLog shardLog;
     private final List<ExtentRow> extents;
@@ -55,14 +55,14 @@ public final class JoinedReads {
         ExtentRow row = extents.get(number);
         int from = row.position() + offset;
         int end = end(row);
-        for (int next = number + 1; next < extents.size() && end - from < MOST_BYTES; next++) {
+        for (int next = number + 1; next < extents.size() && end - from < MAX_BYTES; next++) {
             ExtentRow neighbour = extents.get(next);
             if (neighbour.file() != row.file() || neighbour.position() != end) {
                 break;
             }
             end = end(neighbour);
         }
-        end = Math.min(end, from + MOST_BYTES);
+        end = Math.min(end, from + MAX_BYTES);
         if (end <= end(row) || from + length > end) {
             return false;
         }

@@ -1,6 +1,6 @@
 package io.millrace.replication.peer;
 
-import io.millrace.replication.net.ConnectionLimit;
+import io.millrace.replication.net.PeerConnectionLimit;
 import io.millrace.replication.peer.frame.FrameReader;
 import io.millrace.replication.peer.frame.ReceiveBudget;
 import io.millrace.replication.peer.greeting.Hello;
@@ -43,7 +43,7 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
     private final Executor readers;
     private final IntFunction<PeerCounters> counters;
     private final ReceiveBudget budget;
-    private final ConnectionLimit limit = new ConnectionLimit();
+    private final PeerConnectionLimit limit = new PeerConnectionLimit();
 
     private final Object lock = new Object();
     private final Map<Integer, Accepted> accepted = new HashMap<>();

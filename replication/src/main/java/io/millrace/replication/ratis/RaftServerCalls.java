@@ -1,7 +1,7 @@
 package io.millrace.replication.ratis;
 
 import io.millrace.replication.RaftVoter;
-import io.millrace.replication.call.PeerCalls;
+import io.millrace.replication.call.CallTransport;
 import io.millrace.replication.ratis.transport.RaftCall;
 import io.millrace.replication.ratis.transport.RaftPort;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class RaftServerCalls implements RaftServerRpc {
     private final RatisConfig config;
     private final RaftPort port;
     private final Map<RaftPeerId, InetSocketAddress> peers = new ConcurrentHashMap<>();
-    private volatile @Nullable PeerCalls calls;
+    private volatile @Nullable CallTransport calls;
 
     RaftServerCalls(RpcType type, RatisConfig config, RaftPort port) {
         this.type = type;
@@ -53,13 +53,13 @@ final class RaftServerCalls implements RaftServerRpc {
     public void start() throws IOException {
         // A standalone broker has no peers.
         if (!config.isAlone()) {
-            calls = PeerCalls.start("b" + config.brokerId(), config.host(), config.port(), config.wire(), port);
+            calls = CallTransport.start("b" + config.brokerId(), config.host(), config.port(), config.wire(), port);
         }
     }
 
     @Override
     public void close() {
-        PeerCalls open = calls;
+        CallTransport open = calls;
         if (open != null) {
             open.close();
         }
@@ -68,7 +68,7 @@ final class RaftServerCalls implements RaftServerRpc {
     /** Returns the address. Ratis also calls this before the start, to get a name. */
     @Override
     public InetSocketAddress getInetSocketAddress() {
-        PeerCalls open = calls;
+        CallTransport open = calls;
         return open == null ? InetSocketAddress.createUnresolved(config.host(), config.port()) : open.address();
     }
 
@@ -136,7 +136,7 @@ final class RaftServerCalls implements RaftServerRpc {
     private <A> CompletableFuture<A> call(RaftCall what, RaftRpcRequestProto header, byte[] request, Parser<A> parser) {
         RaftPeerId to = RaftPeerId.valueOf(header.getReplyId());
         InetSocketAddress address = peers.get(to);
-        PeerCalls open = calls;
+        CallTransport open = calls;
         if (address == null || open == null) {
             return CompletableFuture.failedFuture(new IOException("no way to " + to));
         }

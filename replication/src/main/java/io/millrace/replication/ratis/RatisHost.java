@@ -73,14 +73,14 @@ public final class RatisHost implements AutoCloseable {
     private final Map<RaftGroupId, StateMachine> stateMachines = new ConcurrentHashMap<>();
 
     /** The servers by peer id. The server of a replica that was created empty later is closed with the replica. */
-    private final Map<RaftPeerId, PeerServer> servers = new ConcurrentHashMap<>();
+    private final Map<RaftPeerId, RatisServer> servers = new ConcurrentHashMap<>();
 
     private final ScheduledExecutorService watchdog;
 
     private final Succession succession;
 
     /** The server that opened the network; null: not started. */
-    private volatile @Nullable PeerServer first;
+    private volatile @Nullable RatisServer first;
 
     // Used only by the watchdog: when it last ran, and when the last pause ended. Null: never.
     private @Nullable Long watchedNanos;
@@ -160,10 +160,10 @@ public final class RatisHost implements AutoCloseable {
 
     /** Returns the server of a peer id, and starts it if there is none. */
     @GuardedBy("this")
-    private PeerServer server(RaftPeerId id) throws IOException {
-        PeerServer found = servers.get(id);
+    private RatisServer server(RaftPeerId id) throws IOException {
+        RatisServer found = servers.get(id);
         if (found == null) {
-            found = PeerServer.start(id, config, port, first, this::stateMachine, threads);
+            found = RatisServer.start(id, config, port, first, this::stateMachine, threads);
             servers.put(id, found);
         }
         return found;
@@ -237,7 +237,7 @@ public final class RatisHost implements AutoCloseable {
     public synchronized void remove(int shard) {
         RatisLog<?> removed = logs.remove(shard);
         damaged.remove(shard);
-        PeerServer taking = removed == null ? null : servers.get(removed.peerId());
+        RatisServer taking = removed == null ? null : servers.get(removed.peerId());
         if (removed == null || taking == null) {
             return;
         }
@@ -267,7 +267,7 @@ public final class RatisHost implements AutoCloseable {
      */
     @GuardedBy("this")
     private void closeUnused(RaftPeerId id) {
-        PeerServer unused = servers.get(id);
+        RatisServer unused = servers.get(id);
         if (unused != null
                 && !unused.equals(first)
                 && logs.values().stream().noneMatch(each -> each.peerId().equals(id))) {
@@ -398,7 +398,7 @@ public final class RatisHost implements AutoCloseable {
 
     /** Returns the port on which Raft listens; -1 if no shard has started. */
     public int port() {
-        PeerServer started = first;
+        RatisServer started = first;
         return started == null ? -1 : started.port();
     }
 
@@ -453,7 +453,7 @@ public final class RatisHost implements AutoCloseable {
 
     /** Closes the first server last, because it owns the network. */
     private void closeServers() {
-        PeerServer last = first;
+        RatisServer last = first;
         servers.forEach((id, each) -> {
             if (!each.equals(last)) {
                 closeInTime("the Raft server " + id, each, config.nanos());

@@ -49,7 +49,7 @@ public final class PartitionReader {
      * Minimum free space for reading a part of an extent. With less space, a partial read rarely contains a batch, so
      * an extent is read only if it fits as a whole.
      */
-    private static final int LEAST_ROOM_BYTES = 16 << 10;
+    private static final int MIN_ROOM_BYTES = 16 << 10;
 
     private final PartitionIndex index;
     private final LogStarts starts;
@@ -180,7 +180,7 @@ public final class PartitionReader {
             Place begin = from;
             for (int i = 0; i < extents.size(); i++) {
                 if (i > 0) {
-                    if (extents.get(i).length() > target.remaining() && target.remaining() < LEAST_ROOM_BYTES) {
+                    if (extents.get(i).length() > target.remaining() && target.remaining() < MIN_ROOM_BYTES) {
                         break;
                     }
                     reader = new ExtentReader(bytes.of(i), extents.get(i), epochs);

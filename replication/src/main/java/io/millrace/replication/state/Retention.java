@@ -15,7 +15,7 @@ package io.millrace.replication.state;
 public record Retention(long millis, long bytes, long unconsumedMillis, long unconsumedBytes) {
     public static final long UNLIMITED = Long.MAX_VALUE;
 
-    private static final long MOST_GRACE_MILLIS = 60_000;
+    private static final long MAX_GRACE_MILLIS = 60_000;
 
     /** Records are kept until they are deleted explicitly. */
     public static final Retention FOREVER = new Retention(UNLIMITED, UNLIMITED, 0, 0);
@@ -37,7 +37,7 @@ public record Retention(long millis, long bytes, long unconsumedMillis, long unc
      * read there. It is a sixteenth of the retention time, at most one minute.
      */
     public long graceMillis() {
-        return Math.min(MOST_GRACE_MILLIS, millis / 16);
+        return Math.min(MAX_GRACE_MILLIS, millis / 16);
     }
 
     /** Returns whether an expired record is kept for a group that has not read it yet. */

@@ -40,7 +40,7 @@ public final class AmqpQueues {
     private static final Logger LOG = LoggerFactory.getLogger(AmqpQueues.class);
 
     private final Core core;
-    private final QueueWays ways;
+    private final QueueRouter ways;
     private final Executor calls;
     private final Consumers consumers = new Consumers();
     private final Map<QualifiedName, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
@@ -52,7 +52,12 @@ public final class AmqpQueues {
      * @param calls runs calls that block
      */
     public AmqpQueues(
-            Core core, BrokerConfig config, QueueWays ways, ClusterHealth health, Executor calls, LongSupplier nanos) {
+            Core core,
+            BrokerConfig config,
+            QueueRouter ways,
+            ClusterHealth health,
+            Executor calls,
+            LongSupplier nanos) {
         this.core = core;
         this.ways = ways;
         this.calls = calls;

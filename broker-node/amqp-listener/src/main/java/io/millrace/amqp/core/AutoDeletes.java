@@ -29,7 +29,7 @@ final class AutoDeletes {
 
     private final MetadataShard metadata;
     private final AmqpQueues queues;
-    private final QueueWays ways;
+    private final QueueRouter ways;
     private final Consumers consumers;
     private final LongSupplier nanos;
     private final SelectedTopics marked =
@@ -38,7 +38,7 @@ final class AutoDeletes {
     /** When each marked queue that this broker leads was last seen with a consumer, by its id. */
     private final Map<UUID, Long> consumedNanos = new ConcurrentHashMap<>();
 
-    AutoDeletes(MetadataShard metadata, AmqpQueues queues, QueueWays ways, Consumers consumers, LongSupplier nanos) {
+    AutoDeletes(MetadataShard metadata, AmqpQueues queues, QueueRouter ways, Consumers consumers, LongSupplier nanos) {
         this.metadata = metadata;
         this.queues = queues;
         this.ways = ways;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Appends the messages of one queue, in their order. A batch has the messages that arrived together, or while
- * {@value #MOST_IN_FLIGHT} batches were in flight. Batches have a producer's number and sequence numbers, so one whose
+ * {@value #MAX_IN_FLIGHT} batches were in flight. Batches have a producer's number and sequence numbers, so one whose
  * outcome is unknown is sent again and stored once. After a failure no new batch is sent until all of those in flight
  * have an answer; then the failed ones are sent again, in their order. Any thread adds messages; all
  * other state belongs to one event loop.
@@ -41,13 +41,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchSender {
     /** A partition detects the repetition of this number of batches of a producer. */
-    static final int MOST_IN_FLIGHT = 5;
+    static final int MAX_IN_FLIGHT = 5;
 
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final int PAUSE_MILLIS = 50;
     private static final int FULL_PAUSE_MILLIS = 500;
-    private static final int MOST_BYTES = 1 << 20;
+    private static final int MAX_BYTES = 1 << 20;
     private static final int BATCH_OVERHEAD = 1_024;
     private static final long NO_PRODUCER = -1;
 
@@ -148,7 +148,7 @@ final class BatchSender {
     }
 
     private void next() {
-        while (!isRepairing && inFlight.size() < MOST_IN_FLIGHT) {
+        while (!isRepairing && inFlight.size() < MAX_IN_FLIGHT) {
             Batch batch = prepared;
             if (batch == null) {
                 prepare();
@@ -176,7 +176,7 @@ final class BatchSender {
         long bytes = BATCH_OVERHEAD;
         List<Waiter> some = new ArrayList<>();
         while (!waiting.isEmpty()
-                && (some.isEmpty() || bytes + waiting.element().bytes() <= MOST_BYTES)) {
+                && (some.isEmpty() || bytes + waiting.element().bytes() <= MAX_BYTES)) {
             Waiter next = waiting.remove();
             bytes += next.bytes();
             some.add(next);

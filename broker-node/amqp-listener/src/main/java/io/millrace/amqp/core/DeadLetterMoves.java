@@ -47,7 +47,7 @@ final class DeadLetterMoves {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterMoves.class);
 
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
-    private static final int MOST_AT_ONCE = 500;
+    private static final int MAX_AT_ONCE = 500;
 
     /** Maximum number of kept messages of a queue that some of their target queues have, and others do not. */
     private static final int MAX_PARTLY_COPIED = 10_000;
@@ -61,7 +61,7 @@ final class DeadLetterMoves {
     private final QueueCore core;
     private final AmqpQueues queues;
     private final ExchangesByVhost exchanges;
-    private final QueueWays ways;
+    private final QueueRouter ways;
     private final Publisher publisher;
     private final Executor calls;
     private final LongSupplier nanos;
@@ -75,7 +75,7 @@ final class DeadLetterMoves {
             QueueCore core,
             AmqpQueues queues,
             ExchangesByVhost exchanges,
-            QueueWays ways,
+            QueueRouter ways,
             Publisher publisher,
             Executor calls,
             LongSupplier nanos) {
@@ -131,8 +131,7 @@ final class DeadLetterMoves {
                 copiedTo.clear();
             }
             var unused = CompletableFuture.completedFuture(Caller.BROKER.in(name.namespace()))
-                    .thenCompose(
-                            caller -> core.browser().browse(caller, name.name(), 0, true, from, MOST_AT_ONCE, true))
+                    .thenCompose(caller -> core.browser().browse(caller, name.name(), 0, true, from, MAX_AT_ONCE, true))
                     .thenApply(loaded -> {
                         // A publish may wait for a full disk, and must not keep queues from reading meanwhile.
                         try (loaded) {

@@ -32,7 +32,7 @@ final class ExclusiveQueues {
     private final Partitions partitions;
     private final ClusterHealth health;
     private final AmqpQueues queues;
-    private final QueueWays ways;
+    private final QueueRouter ways;
     private final LongSupplier nanos;
 
     /** The owners whose connections to this broker are open. */
@@ -48,7 +48,7 @@ final class ExclusiveQueues {
             Partitions partitions,
             ClusterHealth health,
             AmqpQueues queues,
-            QueueWays ways,
+            QueueRouter ways,
             LongSupplier nanos) {
         this.self = Integer.toString(self);
         this.partitions = partitions;

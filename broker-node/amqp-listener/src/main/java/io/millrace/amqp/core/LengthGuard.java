@@ -25,7 +25,7 @@ final class LengthGuard {
     private static final int PAUSE_MILLIS = 20;
 
     private final AmqpQueue queue;
-    private final QueueWays ways;
+    private final QueueRouter ways;
     private final EventLoop loop;
     private final Executor calls;
     private final Deque<Waiter> waiting = new ArrayDeque<>();
@@ -35,7 +35,7 @@ final class LengthGuard {
     private record Waiter(Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {}
 
     /** @param calls runs calls that block */
-    LengthGuard(AmqpQueue queue, QueueWays ways, EventLoop loop, Executor calls) {
+    LengthGuard(AmqpQueue queue, QueueRouter ways, EventLoop loop, Executor calls) {
         this.queue = queue;
         this.ways = ways;
         this.loop = loop;

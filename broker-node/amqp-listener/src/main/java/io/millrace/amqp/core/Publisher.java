@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** Appends the messages of all clients to the topics of their queues. Thread safe. */
 public final class Publisher {
     private final Core core;
-    private final QueueWays ways;
+    private final QueueRouter ways;
     private final EventLoopGroup loops;
     private final Executor calls;
     private final InstantSource clock;
@@ -47,7 +47,12 @@ public final class Publisher {
 
     /** @param calls runs calls that block */
     public Publisher(
-            Core core, QueueWays ways, EventLoopGroup loops, Executor calls, InstantSource clock, LongSupplier nanos) {
+            Core core,
+            QueueRouter ways,
+            EventLoopGroup loops,
+            Executor calls,
+            InstantSource clock,
+            LongSupplier nanos) {
         this.core = core;
         this.batchMemory = new Admission(core.admission().limitBytes(Lane.APPEND), 0, Duration.ZERO);
         this.ways = ways;

@@ -20,7 +20,7 @@ public final class QueueCare implements QueueListener {
             Core core,
             AmqpQueues queues,
             ExchangesByVhost exchanges,
-            QueueWays ways,
+            QueueRouter ways,
             Publisher publisher,
             Executor calls,
             LongSupplier nanos) {

@@ -62,7 +62,7 @@ final class QueueTopics {
         Map<String, String> stored = new HashMap<>(declared);
         stored.put(CREATOR, self);
         Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", stored);
-        return declares.declare(QueueWays.caller(queue.namespace()), wanted, name, settings, deadline())
+        return declares.declare(QueueRouter.caller(queue.namespace()), wanted, name, settings, deadline())
                 .thenApply(done -> true);
     }
 
@@ -79,7 +79,7 @@ final class QueueTopics {
     /** Deletes a queue with its messages. */
     CompletableFuture<Boolean> delete(AmqpQueue queue) {
         Topic topic = core.partitions().image().topic(queue.topic().id());
-        Caller caller = QueueWays.caller(queue.topic().namespace());
+        Caller caller = QueueRouter.caller(queue.topic().namespace());
         // A topic that was not made for this queue stays, and so does one that has got other queues.
         if (topic != null
                 && Declaration.isStored(topic.foreignConfig())
@@ -101,7 +101,7 @@ final class QueueTopics {
                         && self.equals(topic.foreignConfig().get(CREATOR)))
                 .forEach(topic -> {
                     var unused = run(() -> {
-                        core.topics().delete(QueueWays.caller(topic.namespace()), topic.name(), deadline());
+                        core.topics().delete(QueueRouter.caller(topic.namespace()), topic.name(), deadline());
                         return true;
                     });
                 });

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * settlement until it is stored, since AMQP clients do neither. Used on the connection's event loop.
  */
 public final class QueueWorker {
-    private static final int MOST_SETTLEMENTS = 1_000;
-    private static final int MOST_TRIES = 600;
+    private static final int MAX_SETTLEMENTS = 1_000;
+    private static final int MAX_TRIES = 600;
     private static final int PAUSE_MILLIS = 100;
 
     /** How long a worker that leaves waits for the leader to confirm that no delivery is on its way. */
@@ -39,7 +39,7 @@ public final class QueueWorker {
     private final AmqpQueue queue;
     private final EventLoop loop;
     private final Client client;
-    private final LedSession session;
+    private final WorkerSessionProxy session;
     private final Supplier<CompletableFuture<?>> onLeft;
     private final CompletableFuture<Boolean> left = new CompletableFuture<>();
 
@@ -107,12 +107,16 @@ public final class QueueWorker {
      * @throws io.millrace.error.FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY
      */
     QueueWorker(
-            AmqpQueue queue, LedSession.Way way, EventLoop loop, Client client, Supplier<CompletableFuture<?>> onLeft) {
+            AmqpQueue queue,
+            WorkerSessionProxy.Way way,
+            EventLoop loop,
+            Client client,
+            Supplier<CompletableFuture<?>> onLeft) {
         this.onLeft = onLeft;
         this.queue = queue;
         this.loop = loop;
         this.client = client;
-        this.session = new LedSession(way, loop, new Receiver());
+        this.session = new WorkerSessionProxy(way, loop, new Receiver());
     }
 
     public AmqpQueue queue() {
@@ -129,7 +133,7 @@ public final class QueueWorker {
         return session.isOver();
     }
 
-    private final class Receiver implements LedSession.Receiver {
+    private final class Receiver implements WorkerSessionProxy.Receiver {
         @Override
         public DeliveryWindow window() {
             return client.window();
@@ -220,7 +224,7 @@ public final class QueueWorker {
     /** @param isUrgent the consumer waits until the acks are secured, so they do not wait for earlier requests */
     public void ack(Collection<Held> messages, boolean isUrgent) {
         acked.addAll(messages);
-        if (isUrgent && acked.size() <= MOST_SETTLEMENTS) {
+        if (isUrgent && acked.size() <= MAX_SETTLEMENTS) {
             sendAcksForReceipt();
         } else if (isUrgent || unanswered == 0) {
             sendAcks();
@@ -310,8 +314,8 @@ public final class QueueWorker {
         }
 
         void send() {
-            for (int from = 0; from < messages.size(); from += MOST_SETTLEMENTS) {
-                List<Held> some = messages.subList(from, Math.min(messages.size(), from + MOST_SETTLEMENTS));
+            for (int from = 0; from < messages.size(); from += MAX_SETTLEMENTS) {
+                List<Held> some = messages.subList(from, Math.min(messages.size(), from + MAX_SETTLEMENTS));
                 session.settle(each(some, Kind.EXTEND), results -> loop.execute(() -> answered(some, results)));
             }
         }
@@ -365,8 +369,8 @@ public final class QueueWorker {
     }
 
     private void settle(List<Settling> wanted, IntConsumer done) {
-        for (int from = 0; from < wanted.size(); from += MOST_SETTLEMENTS) {
-            settle(wanted.subList(from, Math.min(wanted.size(), from + MOST_SETTLEMENTS)), done, 1);
+        for (int from = 0; from < wanted.size(); from += MAX_SETTLEMENTS) {
+            settle(wanted.subList(from, Math.min(wanted.size(), from + MAX_SETTLEMENTS)), done, 1);
         }
     }
 
@@ -382,7 +386,7 @@ public final class QueueWorker {
         for (int i = 0; i < wanted.size(); i++) {
             Settling one = wanted.get(i);
             Fault fault = results.get(i).fault();
-            if (fault != null && fault.code().retry() != ErrorCode.Retry.NEVER && tries < MOST_TRIES) {
+            if (fault != null && fault.code().retry() != ErrorCode.Retry.NEVER && tries < MAX_TRIES) {
                 again.add(one);
             } else if (fault != null && one.isRun()) {
                 // One lease of the range has ended: the others are still valid.

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 final class UnusedQueues {
     private final Partitions partitions;
     private final AmqpQueues queues;
-    private final QueueWays ways;
+    private final QueueRouter ways;
     private final LongSupplier nanos;
 
     /** When each queue was used last, by its id. */
@@ -27,7 +27,7 @@ final class UnusedQueues {
     private final SelectedTopics expiring = new SelectedTopics(
             topic -> !topic.queues().isEmpty() && Declaration.isStoredWithExpiry(topic.foreignConfig()));
 
-    UnusedQueues(Partitions partitions, AmqpQueues queues, QueueWays ways, LongSupplier nanos) {
+    UnusedQueues(Partitions partitions, AmqpQueues queues, QueueRouter ways, LongSupplier nanos) {
         this.partitions = partitions;
         this.queues = queues;
         this.ways = ways;

@@ -124,7 +124,7 @@ final class Inbox {
 
     /** @throws AmqpException if the messages that arrive interleaved on the connection's channels are too large */
     void checkInterleaved() {
-        if (expectedBytes > 2L * (connection.services().maxBodyBytes() + Handshake.MOST_FRAME)) {
+        if (expectedBytes > 2L * (connection.services().maxBodyBytes() + Handshake.MAX_FRAME)) {
             throw new AmqpException(
                     ReplyCode.RESOURCE_ERROR, "too many large messages were begun on channels of this connection");
         }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The consumers of a channel. */
 final class Subscriptions implements QueueWorker.Client {
-    private static final int MOST_CONSUMERS = 1_000;
+    private static final int MAX_CONSUMERS = 1_000;
     private static final String PRIORITY = "x-priority";
     private static final String STREAM_OFFSET = "x-stream-offset";
     private static final String DIRECT_REPLY_TO = "amq.rabbitmq.reply-to";
@@ -126,8 +126,8 @@ final class Subscriptions implements QueueWorker.Client {
         if (byTag.containsKey(tag)) {
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "attempt to reuse consumer tag '" + tag + "'");
         }
-        if (byTag.size() == MOST_CONSUMERS) {
-            throw new AmqpException(ReplyCode.RESOURCE_ERROR, "a channel has at most " + MOST_CONSUMERS + " consumers");
+        if (byTag.size() == MAX_CONSUMERS) {
+            throw new AmqpException(ReplyCode.RESOURCE_ERROR, "a channel has at most " + MAX_CONSUMERS + " consumers");
         }
         checkSupported(queueName, method.arguments());
         connection.quotas().checkSession();

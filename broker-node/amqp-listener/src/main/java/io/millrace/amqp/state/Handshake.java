@@ -17,11 +17,11 @@ public final class Handshake {
     /** 4.0 and newer would promise that there is no prefetch for a whole channel. */
     private static final String VERSION = "3.13.0";
 
-    private static final int MOST_CHANNELS = 2_047;
-    private static final int LEAST_FRAME = 4_096;
+    private static final int MAX_CHANNELS = 2_047;
+    private static final int MIN_FRAME = 4_096;
 
     /** The maximum size of a frame, before and after the agreement. */
-    public static final int MOST_FRAME = 131_072;
+    public static final int MAX_FRAME = 131_072;
 
     private static final List<String> CAPABILITIES = List.of(
             "publisher_confirms",
@@ -33,8 +33,8 @@ public final class Handshake {
             "per_consumer_qos");
 
     private Step step = Step.LOGIN;
-    private int channels = MOST_CHANNELS;
-    private int frame = MOST_FRAME;
+    private int channels = MAX_CHANNELS;
+    private int frame = MAX_FRAME;
     private int heartbeat;
     private boolean takesCancels;
     private boolean takesRefusals;
@@ -112,15 +112,15 @@ public final class Handshake {
     public ServerMethod accepted(Duration heartbeat) {
         step = Step.LIMITS;
         int seconds = (int) Math.ceil(heartbeat.toMillis() / 1_000.0);
-        return ServerMethod.tune(MOST_CHANNELS, MOST_FRAME, seconds);
+        return ServerMethod.tune(MAX_CHANNELS, MAX_FRAME, seconds);
     }
 
     private void agree(ClientMethod.TuneOk wanted) {
-        if (wanted.channelMax() == 0 || wanted.channelMax() > MOST_CHANNELS) {
-            throw refused("channel_max", wanted.channelMax(), MOST_CHANNELS);
+        if (wanted.channelMax() == 0 || wanted.channelMax() > MAX_CHANNELS) {
+            throw refused("channel_max", wanted.channelMax(), MAX_CHANNELS);
         }
-        if (wanted.frameMax() < LEAST_FRAME || wanted.frameMax() > MOST_FRAME) {
-            throw refused("frame_max", wanted.frameMax(), MOST_FRAME);
+        if (wanted.frameMax() < MIN_FRAME || wanted.frameMax() > MAX_FRAME) {
+            throw refused("frame_max", wanted.frameMax(), MAX_FRAME);
         }
         channels = wanted.channelMax();
         frame = (int) wanted.frameMax();

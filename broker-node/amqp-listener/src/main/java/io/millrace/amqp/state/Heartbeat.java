@@ -10,7 +10,7 @@ public final class Heartbeat {
      */
     private static final Duration UNREAD = Duration.ofHours(1);
 
-    private static final int MOST_SILENT_INTERVALS = 3;
+    private static final int MAX_SILENT_INTERVALS = 3;
 
     /** 0: there are no heartbeats. */
     private final long silenceNanos;
@@ -21,7 +21,7 @@ public final class Heartbeat {
 
     /** @param seconds the agreed interval of heartbeats; 0: there are none */
     public Heartbeat(int seconds, long nowNanos) {
-        this.silenceNanos = Duration.ofSeconds(seconds).toNanos() * MOST_SILENT_INTERVALS;
+        this.silenceNanos = Duration.ofSeconds(seconds).toNanos() * MAX_SILENT_INTERVALS;
         this.receivedNanos = nowNanos;
     }
 

@@ -26,7 +26,7 @@ public final class ReadAhead<T> {
     private static final int MOST = 64;
 
     /** The maximum number of messages on their way from the queue. */
-    private static final int MOST_ASKED = 1_000;
+    private static final int MAX_ASKED = 1_000;
 
     private final int prefetch;
     private final int ackWindow;
@@ -92,7 +92,7 @@ public final class ReadAhead<T> {
      * @param room as for {@link #next}
      */
     public int wanted(int room) {
-        int places = Math.min(prefetch - sent, Math.min(room, MOST_ASKED));
+        int places = Math.min(prefetch - sent, Math.min(room, MAX_ASKED));
         int free = places + (room > 0 ? allowed : 0) - waiting.size() - asked;
         // Several at a time, as one log entry serves them all.
         if (returning > 0 || free <= 0 || 2 * (waiting.size() + asked) > allowed) {

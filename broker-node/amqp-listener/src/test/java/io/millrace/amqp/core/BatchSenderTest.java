@@ -80,7 +80,7 @@ final class BatchSenderTest {
             }
             known.add(next);
             next += header.recordCount();
-            if (known.size() > BatchSender.MOST_IN_FLIGHT) {
+            if (known.size() > BatchSender.MAX_IN_FLIGHT) {
                 known.remove(0);
             }
             return null;
@@ -201,7 +201,7 @@ final class BatchSenderTest {
         for (int number = 100; number < 110; number++) {
             publish(number, number + 1);
         }
-        assertThat(partition.arriving).hasSize(BatchSender.MOST_IN_FLIGHT);
+        assertThat(partition.arriving).hasSize(BatchSender.MAX_IN_FLIGHT);
         store(0);
         assertThat(confirmed).hasSize(50);
         pause();

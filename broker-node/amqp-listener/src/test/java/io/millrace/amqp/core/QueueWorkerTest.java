@@ -11,7 +11,7 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.LogRecord;
@@ -38,7 +38,7 @@ final class QueueWorkerTest {
 
     private final EmbeddedChannel socket = new EmbeddedChannel();
     private final List<String> events = new ArrayList<>();
-    private final List<WorkerLine> lines = new ArrayList<>();
+    private final List<WorkerListener> lines = new ArrayList<>();
     private final Deque<Request> requests = new ArrayDeque<>();
     private final QueueWorker worker = new QueueWorker(
             queue(), new Leader(), socket.eventLoop(), new Client(), () -> CompletableFuture.completedFuture(true));
@@ -67,7 +67,7 @@ final class QueueWorkerTest {
                 new QueueEntry(id, "q", QueueEntry.State.LIVE, true, QueueEntry.Settings.DEFAULT));
     }
 
-    private final class Leader implements LedSession.Way, QueueDispatch.Session {
+    private final class Leader implements WorkerSessionProxy.Way, QueueDispatch.Session {
         @Override
         public int leader() {
             return 1;
@@ -90,7 +90,7 @@ final class QueueWorkerTest {
         }
 
         @Override
-        public QueueDispatch.Session join(int broker, UUID id, WorkerLine line) {
+        public QueueDispatch.Session join(int broker, UUID id, WorkerListener line) {
             lines.add(line);
             return this;
         }

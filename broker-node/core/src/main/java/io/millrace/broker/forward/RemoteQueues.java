@@ -20,7 +20,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.QueueReason;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.tls.PeerTls;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
@@ -155,7 +155,8 @@ public final class RemoteQueues implements AutoCloseable {
      * @param isPolling the worker only asks for single messages, and does not count as a consumer
      * @param line called on network threads
      */
-    public QueueDispatch.Session join(int broker, QualifiedName queue, UUID id, boolean isPolling, WorkerLine line) {
+    public QueueDispatch.Session join(
+            int broker, QualifiedName queue, UUID id, boolean isPolling, WorkerListener line) {
         ClientCall<WorkRequest, WorkResponse> call = leaders.stream(
                 broker,
                 QueueServiceGrpc.getWorkMethod(),

@@ -12,7 +12,7 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.RelayMemory;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.record.LogRecord;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class WorkRelay implements QueueDispatch.Session {
     private final int broker;
     private final Outcomes outcomes;
-    private final WorkerLine line;
+    private final WorkerListener line;
     private final RelayMemory memory;
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -61,7 +61,7 @@ final class WorkRelay implements QueueDispatch.Session {
         }
     }
 
-    private WorkRelay(int broker, Outcomes outcomes, WorkerLine line) {
+    private WorkRelay(int broker, Outcomes outcomes, WorkerListener line) {
         this.broker = broker;
         this.outcomes = outcomes;
         this.line = line;
@@ -76,7 +76,7 @@ final class WorkRelay implements QueueDispatch.Session {
             String queue,
             UUID id,
             boolean isPolling,
-            WorkerLine line) {
+            WorkerListener line) {
         WorkRelay relay = new WorkRelay(broker, outcomes, line);
         StreamObserver<WorkRequest> requests = ClientCalls.asyncBidiStreamingCall(call, relay.new Answers());
         relay.open(requests);

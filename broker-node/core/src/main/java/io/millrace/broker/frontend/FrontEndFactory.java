@@ -17,5 +17,5 @@ public interface FrontEndFactory {
      *
      * @throws io.millrace.error.FaultException PORT_IN_USE
      */
-    FrontEnd start(BrokerConfig config, Core core, Surroundings around);
+    FrontEnd start(BrokerConfig config, Core core, FrontEndContext around);
 }

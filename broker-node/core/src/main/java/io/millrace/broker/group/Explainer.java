@@ -1,7 +1,7 @@
 package io.millrace.broker.group;
 
 import io.millrace.broker.group.Explanation.Reason;
-import io.millrace.broker.group.state.GroupEvent.InHand;
+import io.millrace.broker.group.state.GroupEvent.InProgress;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.GroupView.MemberView;
 import io.millrace.broker.group.state.GroupView.SeatView;
@@ -90,7 +90,7 @@ public final class Explainer {
                     0,
                     "is not connected; it has until its session timeout to come back.");
         }
-        InHand hand = owner.inHand().get(seat.partition());
+        InProgress hand = owner.inHand().get(seat.partition());
         long inHand = hand == null ? 0 : hand.records();
         if (seat.isBeingReleased()) {
             return of(

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public record GroupAdmin(
         Partitions partitions,
         HomeGroups groups,
-        GroupLook look,
+        GroupInspector look,
         ShardCommands commands,
         GroupPositions positions,
         GroupCoordinator coordinator,
@@ -191,7 +191,7 @@ public record GroupAdmin(
             change(known, new ShardCommand.PausePartitions(known.id(), some, paused), deadlineNanos);
             coordinator.tell(known.id(), new GroupEvent.Paused(Set.copyOf(some), paused));
         }
-        return GroupLook.paused(known).size();
+        return GroupInspector.paused(known).size();
     }
 
     private void change(HomeGroup known, ShardCommand command, long deadlineNanos) {

@@ -92,7 +92,7 @@ public final class GroupCoordinator {
     }
 
     /**
-     * The messages of a member after its Hello. Each of them except the last is followed by {@link MemberLine#next}.
+     * The messages of a member after its Hello. Each of them except the last is followed by {@link MemberListener#next}.
      * Any thread.
      */
     public final class Member {
@@ -104,7 +104,7 @@ public final class GroupCoordinator {
             this.stream = stream;
         }
 
-        public void pinged(long number, List<GroupEvent.InHand> inHand) {
+        public void pinged(long number, List<GroupEvent.InProgress> inHand) {
             say(new GroupEvent.Pinged(stream, number, inHand));
         }
 
@@ -142,7 +142,7 @@ public final class GroupCoordinator {
      * @throws FaultException INVALID_GROUP_NAME, INVALID_TOPIC_NAME, GROUP_NOT_READY, NOT_LEADER with the leader,
      * SHARD_UNAVAILABLE, OVERLOADED, or those of a write
      */
-    public Member join(Caller caller, Joining joining, MemberLine line, long deadlineNanos) {
+    public Member join(Caller caller, Joining joining, MemberListener line, long deadlineNanos) {
         caller.require(Operation.READ, Resource.group(joining.group()));
         joining.facts().topics().forEach(topic -> caller.requireTopic(Operation.READ, topic));
         QualifiedName name = caller.qualify(joining.group());

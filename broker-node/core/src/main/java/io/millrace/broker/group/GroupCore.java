@@ -22,7 +22,7 @@ public record GroupCore(
         Positions positions,
         LedPositions led,
         GroupCoordinator coordinator,
-        GroupLook look,
+        GroupInspector look,
         GroupAdmin admin,
         ClassicGroups classic,
         GroupExpiry expiry) {
@@ -60,7 +60,7 @@ public record GroupCore(
                 SESSION_TIMEOUT.toNanos(),
                 random);
         HomeGroups home = new HomeGroups(partitions);
-        GroupLook look = new GroupLook(
+        GroupInspector look = new GroupInspector(
                 partitions, home, commands, positions, coordinator, link, new Semaphore(1, true), time, nanos);
         GroupAdmin admin = new GroupAdmin(partitions, home, look, commands, positions, coordinator, link, nanos);
         GroupExpiry expiry = new GroupExpiry(home, admin, time, nanos);

@@ -20,13 +20,13 @@ import org.slf4j.LoggerFactory;
 public final class GroupWatch {
     private static final Logger LOG = LoggerFactory.getLogger(GroupWatch.class);
 
-    private final GroupLook groups;
+    private final GroupInspector groups;
     private final LongAdder stalls = new LongAdder();
 
     /** Number of consecutive checks in which a partition was idle; used by the checking thread. */
     private Map<Seat, Integer> idle = Map.of();
 
-    public GroupWatch(GroupLook groups) {
+    public GroupWatch(GroupInspector groups) {
         this.groups = groups;
     }
 
@@ -46,7 +46,7 @@ public final class GroupWatch {
         for (HomeGroups.HomeGroup group : groups.groups().all()) {
             try {
                 Map<String, PositionStanding.Lag> byTopic = new HashMap<>();
-                GroupLook.Description seen = groups.describe(
+                GroupInspector.Description seen = groups.describe(
                         Caller.BROKER.in(group.name().namespace()), group.name().name(), deadlineNanos);
                 Explainer explainer = groups.explainer(seen);
                 for (GroupPartition partition : seen.partitions()) {

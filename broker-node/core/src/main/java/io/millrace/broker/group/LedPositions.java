@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  */
 public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier nanos) {
     /** Maximum number of attempts of a reset, each of which may conflict with a claim. */
-    private static final int MOST_ATTEMPTS = 5;
+    private static final int MAX_ATTEMPTS = 5;
 
     /**
      * Executes orders and returns their results, in the same order. Without orders it returns all positions of the
@@ -130,7 +130,7 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
         return () -> {
             Position before = known;
             CommandResult result = Waiting.await(set, place.resource(), deadlineNanos, nanos);
-            for (int attempts = 1; isOvertaken(result) && attempts < MOST_ATTEMPTS; attempts++) {
+            for (int attempts = 1; isOvertaken(result) && attempts < MAX_ATTEMPTS; attempts++) {
                 before = position(place, group);
                 result = Waiting.await(
                         set(place, group, before, offset, deadlineNanos), place.resource(), deadlineNanos, nanos);

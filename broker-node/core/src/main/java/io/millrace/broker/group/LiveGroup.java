@@ -56,7 +56,7 @@ final class LiveGroup {
     private final GroupMemory.Account memory;
     private final Consumer<LiveGroup> onIdle;
     private final GroupState state;
-    private final Map<Long, MemberLine> lines = new HashMap<>();
+    private final Map<Long, MemberListener> lines = new HashMap<>();
 
     /** Partitions on which the group is known to have a position. */
     private final Set<PartitionId> opened = new HashSet<>();
@@ -106,7 +106,7 @@ final class LiveGroup {
         return isCurrent || state.unnamed().isEmpty();
     }
 
-    void joined(long stream, MemberLine line, GroupEvent.Joined event) {
+    void joined(long stream, MemberListener line, GroupEvent.Joined event) {
         lines.put(stream, line);
         checkRightsLater();
         on(event);
@@ -118,7 +118,7 @@ final class LiveGroup {
 
     /** Handles an event of a member; ignored if its stream has ended. */
     void said(long stream, GroupEvent event) {
-        MemberLine line = lines.get(stream);
+        MemberListener line = lines.get(stream);
         if (line != null) {
             on(event);
             line.next();
@@ -127,7 +127,7 @@ final class LiveGroup {
     }
 
     void broken(long stream) {
-        MemberLine line = lines.remove(stream);
+        MemberListener line = lines.remove(stream);
         if (line != null) {
             // A revoked member does not come back: its partitions need not wait for it.
             on(line.isAllowed() ? new GroupEvent.Broken(stream) : new GroupEvent.Left(stream));
@@ -174,12 +174,12 @@ final class LiveGroup {
 
     private void act(GroupAction action) {
         if (action instanceof GroupAction.Message message) {
-            MemberLine line = lines.get(message.stream());
+            MemberListener line = lines.get(message.stream());
             if (line != null) {
                 line.tell(message);
             }
         } else if (action instanceof GroupAction.End end) {
-            MemberLine line = lines.remove(end.stream());
+            MemberListener line = lines.remove(end.stream());
             if (line != null) {
                 line.end();
             }
@@ -401,7 +401,7 @@ final class LiveGroup {
     /** Ends coordination here, since another broker coordinates the group, or will. */
     void moved() {
         over();
-        lines.values().forEach(MemberLine::moved);
+        lines.values().forEach(MemberListener::moved);
         lines.clear();
     }
 

@@ -278,7 +278,7 @@ public final class OpenShards implements AutoCloseable {
             if (replicas.containsKey(id)) {
                 return;
             }
-            letGo(id);
+            closeReplica(id);
             directory.beginReplica(id, random);
             beginWell(id);
         }
@@ -314,7 +314,7 @@ public final class OpenShards implements AutoCloseable {
                         .asException();
             }
             quarantine.refilling(id);
-            letGo(id);
+            closeReplica(id);
             directory.deleteShard(id);
             directory.beginReplica(id, random);
             LOG.warn("The damaged replica of shard {} is deleted and will be rebuilt from the other brokers", id);
@@ -334,7 +334,7 @@ public final class OpenShards implements AutoCloseable {
         synchronized (lock) {
             for (Map.Entry<Integer, Throwable> failed : raft().quarantined().entrySet()) {
                 if (!isClosed && replicas.containsKey(failed.getKey())) {
-                    letGo(failed.getKey());
+                    closeReplica(failed.getKey());
                     if (failed.getValue() instanceof ClosedByRaftException
                             || quarantine.mayPass(failed.getKey(), failed.getValue())) {
                         LOG.warn(
@@ -373,7 +373,7 @@ public final class OpenShards implements AutoCloseable {
     public void delete(int id) {
         synchronized (lock) {
             checkOpen(id);
-            letGo(id);
+            closeReplica(id);
             directory.deleteReplica(id);
             LOG.info("Shard {} has no replica here any more", id);
         }
@@ -386,7 +386,7 @@ public final class OpenShards implements AutoCloseable {
     public void reopen(int id) {
         synchronized (lock) {
             checkOpen(id);
-            if (letGo(id)) {
+            if (closeReplica(id)) {
                 begin(id);
             }
         }
@@ -405,7 +405,7 @@ public final class OpenShards implements AutoCloseable {
             if (before == null) {
                 return false;
             }
-            letGo(id);
+            closeReplica(id);
             boolean isInstalled;
             try {
                 isInstalled = incoming(id).install(before.applied());
@@ -454,7 +454,7 @@ public final class OpenShards implements AutoCloseable {
         return replica == null ? -1 : replica.applied();
     }
 
-    private boolean letGo(int id) {
+    private boolean closeReplica(int id) {
         ShardReplica open = replicas.remove(id);
         ShardReplica replica = open == null ? unstarted.remove(id) : open;
         // Raft first: its pending writes need the files.

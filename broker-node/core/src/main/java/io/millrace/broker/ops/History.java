@@ -23,7 +23,7 @@ public final class History {
     static final int SAMPLES = 240;
 
     /** Maximum number of series; beyond it, new ones are left out. */
-    static final int MOST_SERIES = 4_000;
+    static final int MAX_SERIES = 4_000;
 
     @GuardedBy("this")
     private final Map<Name, Ring> rings = new HashMap<>();
@@ -79,7 +79,7 @@ public final class History {
         }
         for (Map.Entry<Name, Double> figure : figures.entrySet()) {
             Ring ring = rings.get(figure.getKey());
-            if (ring == null && rings.size() < MOST_SERIES) {
+            if (ring == null && rings.size() < MAX_SERIES) {
                 ring = new Ring();
                 rings.put(figure.getKey(), ring);
             }

@@ -5,21 +5,21 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.LeasesAhead;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.error.Fault;
 import java.util.List;
 import java.util.function.Consumer;
 
 /** Holds back the deliveries of a worker with {@link LeasesAhead} until it has credit. Used on the queues' thread. */
-final class AheadLine implements WorkerLine {
-    private final WorkerLine line;
+final class AheadLine implements WorkerListener {
+    private final WorkerListener line;
     private final CoordinatorThread thread;
     private final Consumer<List<Delivery>> release;
     private final LeasesAhead ahead = new LeasesAhead();
     private boolean isTimerSet;
 
     /** @param release returns messages to the queue */
-    AheadLine(WorkerLine line, CoordinatorThread thread, Consumer<List<Delivery>> release) {
+    AheadLine(WorkerListener line, CoordinatorThread thread, Consumer<List<Delivery>> release) {
         this.line = line;
         this.thread = thread;
         this.release = release;

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class DiscardWriter {
     /** Maximum number of records in one log entry. */
-    private static final int MOST_AT_ONCE = 500;
+    private static final int MAX_AT_ONCE = 500;
 
     /** Number of unwritten discards at which no more records are read. */
     private static final int MANY = 5_000;
@@ -58,7 +58,7 @@ final class DiscardWriter {
         isWriting = true;
         Cause cause = open.element().cause();
         List<Retired> some = open.stream()
-                .limit(MOST_AT_ONCE)
+                .limit(MAX_AT_ONCE)
                 .takeWhile(one -> one.cause() == cause)
                 .map(Open::record)
                 .toList();

@@ -29,7 +29,7 @@ final class JobSelector {
     static final int MOST = 2_000;
 
     /** Maximum number of these records that need a row. */
-    private static final int MOST_ROWS = 500;
+    private static final int MAX_ROWS = 500;
 
     private final LiveQueue queue;
     private final KnownRecords known;
@@ -64,14 +64,14 @@ final class JobSelector {
         List<Offer> offers = new ArrayList<>();
         Worker worker = null;
         int left = 0;
-        for (int rows = 0; offers.size() < wanted && rows < MOST_ROWS; left--) {
+        for (int rows = 0; offers.size() < wanted && rows < MAX_ROWS; left--) {
             Job job = backlog.take(now);
             if (job == null) {
                 break;
             }
             if (!job.isMeasured()) {
                 backlog.untake(job);
-                measureNext(Math.min(MOST_ROWS, wanted), now);
+                measureNext(Math.min(MAX_ROWS, wanted), now);
                 break;
             }
             Reservation memory = worker != null && left > 0 && worker.wanted() > 0

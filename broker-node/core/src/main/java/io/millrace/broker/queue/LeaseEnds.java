@@ -5,7 +5,7 @@ import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
@@ -35,7 +35,7 @@ record LeaseEnds(
         SettlementWrites writes,
         Runnable onRefused) {
     /** Maximum number of leases that one command ends or renews. */
-    private static final int MOST_AT_ONCE = 500;
+    private static final int MAX_AT_ONCE = 500;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -83,8 +83,8 @@ record LeaseEnds(
         List<Settling> all = known.leases().of(worker).stream()
                 .map(lease -> Settling.of(Kind.EXTEND, partition, lease.job().offset(), lease.attempt(), 0))
                 .toList();
-        WorkerLine line = worker.line();
-        for (List<Settling> some : Lists.partition(all, MOST_AT_ONCE)) {
+        WorkerListener line = worker.line();
+        for (List<Settling> some : Lists.partition(all, MAX_AT_ONCE)) {
             settle(worker, some, any -> true, results -> {
                 List<Settling> extended = IntStream.range(0, some.size())
                         .filter(i -> results.get(i).fault() == null)
@@ -99,7 +99,7 @@ record LeaseEnds(
 
     /** Ends the leases that have expired. */
     void takeBack(long now) {
-        write(known.leases().over(now, MOST_AT_ONCE).stream()
+        write(known.leases().over(now, MAX_AT_ONCE).stream()
                 .map(lease -> Settlements.overdue(lease, queue.settings()))
                 .toList());
     }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 final class LeaseWrites {
     /** Maximum number of items of each kind in one log entry. */
-    private static final int MOST_AT_ONCE = 500;
+    private static final int MAX_AT_ONCE = 500;
 
     private static final int MANY_LATER = 1_000;
 
@@ -133,7 +133,7 @@ final class LeaseWrites {
 
     /** Removes and returns as many items as fit into one log entry. */
     private static <T> List<T> some(List<T> all) {
-        List<T> first = all.subList(0, Math.min(all.size(), MOST_AT_ONCE));
+        List<T> first = all.subList(0, Math.min(all.size(), MAX_AT_ONCE));
         List<T> taken = List.copyOf(first);
         first.clear();
         return taken;

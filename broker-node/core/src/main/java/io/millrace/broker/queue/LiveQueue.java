@@ -14,7 +14,7 @@ import io.millrace.broker.queue.worker.Reservation;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -154,9 +154,9 @@ final class LiveQueue {
         return worker.isBound() ? 0 : GRACE_NANOS;
     }
 
-    Worker join(UUID session, WorkerOptions options, WorkerLine line) {
+    Worker join(UUID session, WorkerOptions options, WorkerListener line) {
         Worker worker = workers.get(session);
-        WorkerLine before = worker != null && worker.isConnected() ? worker.line() : null;
+        WorkerListener before = worker != null && worker.isConnected() ? worker.line() : null;
         if (worker != null && (worker.isBound() || options.isBound())) {
             // Pings must not extend a lease whose delivery was lost with another stream.
             left(worker, worker.line());
@@ -181,7 +181,7 @@ final class LiveQueue {
     }
 
     /** Handles the end of a worker's stream. The worker may reconnect on another one. */
-    void left(Worker worker, WorkerLine line) {
+    void left(Worker worker, WorkerListener line) {
         if (worker.line() == line && worker.isConnected()) {
             long lostNanos = thread.nanos();
             worker.lost(lostNanos);

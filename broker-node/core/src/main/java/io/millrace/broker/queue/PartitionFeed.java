@@ -52,7 +52,7 @@ public final class PartitionFeed {
      * Maximum number of records in memory, including those that wait for others of their key or for their time. At this
      * number no more are read.
      */
-    private static final int MOST_KNOWN = 500_000;
+    private static final int MAX_KNOWN = 500_000;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -286,7 +286,7 @@ public final class PartitionFeed {
                 && !retiring.isBusy()
                 && !isReadAhead(now)
                 && !writes.isBehind()
-                && backlog.size() < MOST_KNOWN;
+                && backlog.size() < MAX_KNOWN;
     }
 
     private void wakeUp(long now) {
@@ -432,7 +432,7 @@ public final class PartitionFeed {
         if (backlog.ready(now) > 0) {
             return queue.deliverable() == 0 ? QueueReason.WORKERS_BUSY : QueueReason.BEING_DELIVERED;
         }
-        if (hasUnread() && backlog.size() < MOST_KNOWN) {
+        if (hasUnread() && backlog.size() < MAX_KNOWN) {
             return QueueReason.BEING_DELIVERED;
         }
         if (backlog.out() > 0) {
@@ -469,7 +469,7 @@ public final class PartitionFeed {
                 && (!isLive
                         || backlog.nextExpiryNanos() != Leases.NEVER
                         || !retiring.isDone()
-                        || (!scan.isAtEnd() && !isReadAhead(thread.nanos()) && backlog.size() < MOST_KNOWN));
+                        || (!scan.isAtEnd() && !isReadAhead(thread.nanos()) && backlog.size() < MAX_KNOWN));
     }
 
     /** Whether the feed can end without loss: it holds no leases, and has read all records that may be leased. */

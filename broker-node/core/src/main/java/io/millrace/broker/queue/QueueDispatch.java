@@ -19,7 +19,7 @@ import io.millrace.broker.queue.worker.CacheMemory;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -124,7 +124,7 @@ public final class QueueDispatch {
      * @param id the same on each stream of the worker
      * @throws io.millrace.error.FaultException INVALID_QUEUE_NAME, UNKNOWN_QUEUE, QUEUE_NOT_READY
      */
-    public Session join(Caller caller, String queue, UUID id, WorkerOptions options, WorkerLine line) {
+    public Session join(Caller caller, String queue, UUID id, WorkerOptions options, WorkerListener line) {
         caller.require(Operation.READ, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
         QueueEntry entry = entry(topic, queue);

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  */
 final class RewindReader {
     /** Maximum number of records in one log entry. */
-    private static final int MOST_AT_ONCE = 1_000;
+    private static final int MAX_AT_ONCE = 1_000;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -76,7 +76,7 @@ final class RewindReader {
         List<Delayed> some = new ArrayList<>();
         long to = read.next() > open.from() ? read.next() : open.to();
         for (LogRecord record : read.records()) {
-            if (some.size() == MOST_AT_ONCE) {
+            if (some.size() == MAX_AT_ONCE) {
                 to = record.offset();
                 break;
             }

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  */
 final class SettlementWrites {
     /** Maximum size of the settlements in one log entry; an entry has room for more. */
-    private static final int MOST_BYTES = 48 << 10;
+    private static final int MAX_BYTES = 48 << 10;
 
     private final LiveQueue queue;
     private final FeedLog log;
@@ -59,7 +59,7 @@ final class SettlementWrites {
         List<Open> some = new ArrayList<>();
         List<Settlement> settlements = new ArrayList<>();
         int bytes = 0;
-        while (!open.isEmpty() && (some.isEmpty() || bytes + open.element().sizeInBytes() <= MOST_BYTES)) {
+        while (!open.isEmpty() && (some.isEmpty() || bytes + open.element().sizeInBytes() <= MAX_BYTES)) {
             Open next = open.remove();
             bytes += next.sizeInBytes();
             some.add(next);

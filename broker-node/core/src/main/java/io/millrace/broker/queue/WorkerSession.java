@@ -5,7 +5,7 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import java.util.List;
 import java.util.UUID;
@@ -22,7 +22,7 @@ final class WorkerSession implements QueueDispatch.Session {
     private final CoordinatorThread thread;
     private final WorkerOptions options;
     private final @Nullable AheadLine ahead;
-    private final WorkerLine line;
+    private final WorkerListener line;
     private final Consumer<LiveQueue> onIdle;
 
     // Used on the queues' thread; null before the first task has run.
@@ -30,7 +30,7 @@ final class WorkerSession implements QueueDispatch.Session {
     private @Nullable Worker worker;
 
     /** @param onIdle called when the queue is idle after the worker has left */
-    WorkerSession(CoordinatorThread thread, WorkerOptions options, WorkerLine line, Consumer<LiveQueue> onIdle) {
+    WorkerSession(CoordinatorThread thread, WorkerOptions options, WorkerListener line, Consumer<LiveQueue> onIdle) {
         this.thread = thread;
         this.options = options;
         this.ahead = options.leasesAhead() ? new AheadLine(line, thread, this::release) : null;

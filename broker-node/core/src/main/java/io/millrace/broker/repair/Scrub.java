@@ -30,7 +30,7 @@ public final class Scrub implements AutoCloseable {
     private static final Duration FIRST_PAUSE = Duration.ofMinutes(10);
 
     /** Minimum size that an extent counts for: a small one costs as much as its disk access. */
-    private static final int LEAST_BYTES = 64 << 10;
+    private static final int MIN_BYTES = 64 << 10;
 
     private final Supplier<List<Shard>> shards;
     private final Settings settings;
@@ -119,7 +119,7 @@ public final class Scrub implements AutoCloseable {
     private boolean read(Shard shard) {
         boolean[] isStopped = new boolean[1];
         ScanVisitor visitor = count -> {
-            if (!pace.take(Math.max(LEAST_BYTES, count))) {
+            if (!pace.take(Math.max(MIN_BYTES, count))) {
                 isStopped[0] = true;
                 return false;
             }

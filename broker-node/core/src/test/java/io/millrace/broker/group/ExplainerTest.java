@@ -3,7 +3,7 @@ package io.millrace.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.group.Explanation.Reason;
-import io.millrace.broker.group.state.GroupEvent.InHand;
+import io.millrace.broker.group.state.GroupEvent.InProgress;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.GroupView.MemberView;
 import io.millrace.broker.group.state.GroupView.SeatView;
@@ -54,7 +54,7 @@ class ExplainerTest {
                         connected,
                         1_000_000,
                         1,
-                        inHand == 0 ? Map.of() : Map.of(PARTITION, new InHand(PARTITION, inHand, 90_000)))),
+                        inHand == 0 ? Map.of() : Map.of(PARTITION, new InProgress(PARTITION, inHand, 90_000)))),
                 List.of(seat));
     }
 

@@ -24,7 +24,7 @@ final class NativeMemberMemoryTest {
     private static final Set<String> MANY_TOPICS =
             IntStream.range(0, 1000).mapToObj(i -> "t".repeat(245) + i).collect(Collectors.toSet());
 
-    private static final class Silent implements MemberLine {
+    private static final class Silent implements MemberListener {
         @Override
         public void tell(GroupAction.Message message) {}
 

@@ -50,10 +50,10 @@ class HistoryTest {
     @Test
     void isBounded() {
         Map<Name, Double> many = new HashMap<>();
-        for (int i = 0; i < History.MOST_SERIES + 10; i++) {
+        for (int i = 0; i < History.MAX_SERIES + 10; i++) {
             many.put(new Name("lag", Namespace.DEFAULT.qualify(Integer.toString(i))), 1.0);
         }
         history.take(1, many);
-        assertThat(history.look(Caller.BROKER, any -> true, 0).series()).hasSize(History.MOST_SERIES);
+        assertThat(history.look(Caller.BROKER, any -> true, 0).series()).hasSize(History.MAX_SERIES);
     }
 }

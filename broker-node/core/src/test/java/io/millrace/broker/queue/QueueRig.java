@@ -25,7 +25,7 @@ import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchBuilder;
@@ -239,7 +239,7 @@ final class QueueRig implements AutoCloseable {
     }
 
     /** A worker that takes and settles as it is told. */
-    final class Hands implements WorkerLine {
+    final class Hands implements WorkerListener {
         private final BlockingQueue<Delivery> got = new LinkedBlockingQueue<>();
         private final QueueDispatch.Session session;
 

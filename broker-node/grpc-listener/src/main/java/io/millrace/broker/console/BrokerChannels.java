@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Connections to the brokers of the cluster, this one included, opened when they are needed. Thread safe. */
 public final class BrokerChannels implements AutoCloseable {
     /** Maximum size of an answer, which may list tens of thousands of partitions. */
-    private static final int MOST_BYTES = 64 << 20;
+    private static final int MAX_BYTES = 64 << 20;
 
     /** The bytes of one call that may arrive while its HTTP client takes nothing. */
     private static final int WINDOW_BYTES = 64 << 10;
@@ -60,7 +60,7 @@ public final class BrokerChannels implements AutoCloseable {
         return channels.computeIfAbsent(
                 new Way(address, isStream),
                 any -> tls.secure(NettyChannelBuilder.forAddress(address.getHostString(), address.getPort()), broker)
-                        .maxInboundMessageSize(MOST_BYTES)
+                        .maxInboundMessageSize(MAX_BYTES)
                         .flowControlWindow(WINDOW_BYTES)
                         .disableRetry() // it would keep a copy of each request
                         .build());

@@ -176,10 +176,10 @@ record KnownSetting(
         return switch (String.valueOf(ours)) {
             case CleanupConfig.POLICY -> value.isEmpty() ? CleanupConfig.NONE : value;
             case CleanupConfig.DELETE_RETENTION, CleanupConfig.MIN_LAG, CleanupConfig.MAX_LAG ->
-                clamp(value, 0, CleanupConfig.MOST_MILLIS);
-            case TopicConfig.MAX_BATCH_BYTES -> clamp(value, TopicConfig.LEAST_BATCH_BYTES, maxBatchBytes);
-            case TopicRetention.MILLIS -> retention(value, TopicRetention.LEAST_MILLIS, TopicRetention.MOST_MILLIS);
-            case TopicRetention.BYTES -> retention(value, TopicRetention.LEAST_BYTES, TopicRetention.MOST_BYTES);
+                clamp(value, 0, CleanupConfig.MAX_MILLIS);
+            case TopicConfig.MAX_BATCH_BYTES -> clamp(value, TopicConfig.MIN_BATCH_BYTES, maxBatchBytes);
+            case TopicRetention.MILLIS -> retention(value, TopicRetention.MIN_MILLIS, TopicRetention.MAX_MILLIS);
+            case TopicRetention.BYTES -> retention(value, TopicRetention.MIN_BYTES, TopicRetention.MAX_BYTES);
             default -> value;
         };
     }
@@ -188,7 +188,7 @@ record KnownSetting(
     String fromOurs(String value) {
         return switch (String.valueOf(ours)) {
             case CleanupConfig.POLICY -> value.equals(CleanupConfig.NONE) ? "" : value;
-            case CleanupConfig.MAX_LAG -> value.equals(Long.toString(CleanupConfig.MOST_MILLIS)) ? NO_LIMIT : value;
+            case CleanupConfig.MAX_LAG -> value.equals(Long.toString(CleanupConfig.MAX_MILLIS)) ? NO_LIMIT : value;
             default -> value;
         };
     }

@@ -150,7 +150,7 @@ public record TopicSettings(TopicConfigs configs, int majority) {
     public static int maxMessageBytes(Topic topic) {
         String set = topic.foreignConfig().get(KnownSetting.MAX_MESSAGE_BYTES);
         String ours = topic.config().get(TopicConfig.MAX_BATCH_BYTES);
-        return set != null && ours != null && Integer.parseInt(ours) == TopicConfig.LEAST_BATCH_BYTES
+        return set != null && ours != null && Integer.parseInt(ours) == TopicConfig.MIN_BATCH_BYTES
                 ? Integer.parseInt(set)
                 : Integer.MAX_VALUE;
     }

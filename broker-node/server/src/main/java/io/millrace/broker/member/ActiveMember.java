@@ -105,7 +105,7 @@ public final class ActiveMember implements AutoCloseable {
                 follower::isCurrent,
                 this::refuse,
                 nanos);
-        ClusterLook look = new ClusterLook(
+        ClusterInspector look = new ClusterInspector(
                 self,
                 own,
                 membership.peers(),
@@ -179,7 +179,7 @@ public final class ActiveMember implements AutoCloseable {
     private void checkMembership() {
         Fault stranger = membership
                 .book()
-                .stranger(membership.self().broker(), membership.self().incarnation());
+                .checkMembership(membership.self().broker(), membership.self().incarnation());
         if (stranger != null) {
             refuse(stranger);
         }

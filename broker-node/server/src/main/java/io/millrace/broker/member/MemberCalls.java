@@ -101,7 +101,7 @@ final class MemberCalls implements PeerCalls {
     }
 
     @Override
-    public @Nullable Fault stranger(Member caller) {
+    public @Nullable Fault checkMembership(Member caller) {
         UUID theirs = caller.formed() != null ? caller.formed().clusterId() : caller.wantedCluster();
         if (theirs != null && !theirs.equals(formation.clusterId())) {
             return Fault.of(
@@ -117,12 +117,12 @@ final class MemberCalls implements PeerCalls {
                     "Broker " + self.peer().broker() + " runs at " + self.peer().address()
                             + " with another data directory. Give each broker a cluster.broker-id of its own.");
         }
-        return book.stranger(caller.peer().broker(), caller.peer().incarnation());
+        return book.checkMembership(caller.peer().broker(), caller.peer().incarnation());
     }
 
     @Override
-    public @Nullable Fault stranger(int broker, int incarnation) {
-        return book.stranger(broker, incarnation);
+    public @Nullable Fault checkMembership(int broker, int incarnation) {
+        return book.checkMembership(broker, incarnation);
     }
 
     @Override

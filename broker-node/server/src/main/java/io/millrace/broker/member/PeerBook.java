@@ -101,7 +101,7 @@ final class PeerBook {
 
     /** Returns why a broker with this incarnation is no longer a member. Null: it is a member, or may become one. */
     @Nullable
-    Fault stranger(int broker, int incarnation) {
+    Fault checkMembership(int broker, int incarnation) {
         BrokerEntry entry = image.get().brokers().get(broker);
         if (entry == null) {
             return null;

@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
 public interface PeerCalls {
     /** Returns why the caller is not a member of this cluster; null: it is. */
     @Nullable
-    Fault stranger(Member caller);
+    Fault checkMembership(Member caller);
 
-    /** As {@link #stranger(Member)}, for a caller that sends only its id and incarnation. */
+    /** As {@link #checkMembership(Member)}, for a caller that sends only its id and incarnation. */
     @Nullable
-    Fault stranger(int broker, int incarnation);
+    Fault checkMembership(int broker, int incarnation);
 
     MetadataChange change(MetadataEntry entry, long deadlineNanos);
 

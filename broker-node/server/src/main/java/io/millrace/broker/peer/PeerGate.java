@@ -74,6 +74,6 @@ record PeerGate(PeerErrors errors, Supplier<Member> self, Supplier<@Nullable Pee
                     resource,
                     "This is broker " + me.peer().broker() + "; broker " + headers.target() + " is meant.");
         }
-        return open.stranger(headers.broker(), headers.incarnation());
+        return open.checkMembership(headers.broker(), headers.incarnation());
     }
 }

@@ -147,7 +147,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
                         .asException();
             }
             PeerCalls open = calls.get();
-            Fault refusal = open == null ? null : open.stranger(caller);
+            Fault refusal = open == null ? null : open.checkMembership(caller);
             if (refusal != null) {
                 throw refusal.asException();
             }
@@ -177,7 +177,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     public StreamObserver<WatchMetadataRequest> watchMetadata(StreamObserver<MetadataPart> responses) {
         Headers caller = PeerGate.caller();
         PeerCalls open = calls();
-        return watchers.add(responses, () -> open.stranger(caller.broker(), caller.incarnation()));
+        return watchers.add(responses, () -> open.checkMembership(caller.broker(), caller.incarnation()));
     }
 
     @Override
@@ -185,7 +185,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         answer(responses, () -> {
             String resource = "shard/" + request.getShard();
             ShardCommand command = command(request, resource);
-            if (!ResultCodec.travels(command)) {
+            if (!ResultCodec.isForwardable(command)) {
                 throw Fault.of(ErrorCode.INVALID_REQUEST, resource, "This command goes to the leader by its client.")
                         .asException();
             }

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class ResultCodec {
     private ResultCodec() {}
 
-    static boolean travels(ShardCommand command) {
+    static boolean isForwardable(ShardCommand command) {
         return command instanceof ShardCommand.CreatePartitions
                 || command instanceof ShardCommand.DropPartitions
                 || command instanceof ShardCommand.TrimPartition
@@ -44,11 +44,11 @@ final class ResultCodec {
                 || command instanceof ShardCommand.TakeSums
                 || command instanceof ShardCommand.OrderErasure
                 || command instanceof ShardCommand.FillLog
-                || (command instanceof ShardCommand.OnQueue queue && travels(queue.change()));
+                || (command instanceof ShardCommand.OnQueue queue && isForwardable(queue.change()));
     }
 
     /** Whether brokers forward the change: users make such changes, and only the leader makes the others. */
-    private static boolean travels(QueueChange change) {
+    private static boolean isForwardable(QueueChange change) {
         return change instanceof QueueChange.Attach
                 || change instanceof QueueChange.Detach
                 || change instanceof QueueChange.Redrive

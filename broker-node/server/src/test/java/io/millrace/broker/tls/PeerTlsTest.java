@@ -11,7 +11,7 @@ import io.millrace.broker.TestBroker;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.replication.call.CallHandler;
-import io.millrace.replication.call.PeerCalls;
+import io.millrace.replication.call.CallTransport;
 import io.millrace.replication.net.Wire;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
@@ -44,12 +44,12 @@ final class PeerTlsTest {
     Path directory;
 
     private final TestCertificates certificates = new TestCertificates();
-    private final List<PeerCalls> started = new ArrayList<>();
+    private final List<CallTransport> started = new ArrayList<>();
     private volatile Duration ahead = Duration.ZERO;
 
     @AfterEach
     void close() {
-        started.forEach(PeerCalls::close);
+        started.forEach(CallTransport::close);
     }
 
     private BrokerTls tls(int broker, String... settings) {
@@ -69,8 +69,8 @@ final class PeerTlsTest {
     }
 
     /** Answers whether the caller is the broker whose number the call has as its kind. */
-    private PeerCalls start(Wire wire) throws IOException {
-        PeerCalls calls = PeerCalls.start("test", HOST, 0, wire, new CallHandler() {
+    private CallTransport start(Wire wire) throws IOException {
+        CallTransport calls = CallTransport.start("test", HOST, 0, wire, new CallHandler() {
             @Override
             public CompletableFuture<byte[]> handle(int kind, ByteBuffer request) {
                 throw new AssertionError();
@@ -86,7 +86,7 @@ final class PeerTlsTest {
         return calls;
     }
 
-    private static boolean isTakenFor(int claimed, PeerCalls from, int to, PeerCalls callee)
+    private static boolean isTakenFor(int claimed, CallTransport from, int to, CallTransport callee)
             throws InterruptedException, ExecutionException {
         return Boolean.parseBoolean(StandardCharsets.UTF_8
                 .decode(from.call(to, HOST, callee.address().getPort(), claimed, new byte[0])
@@ -97,8 +97,8 @@ final class PeerTlsTest {
 
     @Test
     void aCallerIsWhatItsCertificateSays() throws Exception {
-        PeerCalls callee = start(certified(2, "security=on").peers());
-        PeerCalls caller = start(certified(3, "security=on").peers());
+        CallTransport callee = start(certified(2, "security=on").peers());
+        CallTransport caller = start(certified(3, "security=on").peers());
         assertThat(isTakenFor(3, caller, 2, callee)).isTrue();
         assertThat(isTakenFor(1, caller, 2, callee)).isFalse();
     }
@@ -106,16 +106,16 @@ final class PeerTlsTest {
     /** A leader sends the entries that a restarted broker lacks as soon as it has connected. */
     @Test
     void aLargeCallWaitsForTheHandshake() throws Exception {
-        PeerCalls callee = start(certified(2, "security=on").peers());
-        PeerCalls caller = start(certified(3, "security=on").peers());
+        CallTransport callee = start(certified(2, "security=on").peers());
+        CallTransport caller = start(certified(3, "security=on").peers());
         assertThat(caller.call(2, HOST, callee.address().getPort(), 3, new byte[100_000]))
                 .succeedsWithin(Duration.ofSeconds(10));
     }
 
     @Test
     void refusesABrokerThatAnswersForAnother() throws Exception {
-        PeerCalls callee = start(certified(3).peers());
-        PeerCalls caller = start(certified(1).peers());
+        CallTransport callee = start(certified(3).peers());
+        CallTransport caller = start(certified(1).peers());
         assertThatThrownBy(() -> isTakenFor(1, caller, 2, callee)).isInstanceOf(ExecutionException.class);
         assertThatThrownBy(() -> isTakenFor(1, caller, 2, callee))
                 .as("it does not fall back to plain text")
@@ -124,9 +124,9 @@ final class PeerTlsTest {
 
     @Test
     void refusesTheCertificatesOfAnotherAuthority() throws Exception {
-        PeerCalls callee = start(certified(2).peers());
+        CallTransport callee = start(certified(2).peers());
         new TestCertificates().broker(directory.resolve("b1/tls"), 1);
-        PeerCalls caller = start(tls(1).peers());
+        CallTransport caller = start(tls(1).peers());
         for (int i = 0; i < 3; i++) {
             assertThatThrownBy(() -> isTakenFor(1, caller, 2, callee)).isInstanceOf(ExecutionException.class);
         }
@@ -134,8 +134,8 @@ final class PeerTlsTest {
 
     @Test
     void reachesABrokerWithoutACertificate() throws Exception {
-        PeerCalls callee = start(Wire.PLAIN);
-        PeerCalls caller = start(certified(1).peers());
+        CallTransport callee = start(Wire.PLAIN);
+        CallTransport caller = start(certified(1).peers());
         Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
                 .ignoreExceptions()
@@ -144,8 +144,8 @@ final class PeerTlsTest {
 
     @Test
     void refusesPlainTextWhereSecurityIsOn() throws Exception {
-        PeerCalls callee = start(certified(2, "security=on").peers());
-        PeerCalls caller = start(Wire.PLAIN);
+        CallTransport callee = start(certified(2, "security=on").peers());
+        CallTransport caller = start(Wire.PLAIN);
         assertThatThrownBy(() -> isTakenFor(1, caller, 2, callee)).isInstanceOf(ExecutionException.class);
     }
 
@@ -153,8 +153,8 @@ final class PeerTlsTest {
     void refusesARevokedCertificateUntilTheBrokerHasANewOne() throws Exception {
         BrokerTls callee = certified(2, "security=on");
         BrokerTls caller = certified(3, "security=on");
-        PeerCalls called = start(callee.peers());
-        PeerCalls calls = start(caller.peers());
+        CallTransport called = start(callee.peers());
+        CallTransport calls = start(caller.peers());
         assertThat(isTakenFor(3, calls, 2, called)).isTrue();
 
         Instant later = Instant.now().plusSeconds(60);
@@ -189,7 +189,7 @@ final class PeerTlsTest {
                 java.nio.file.StandardCopyOption.REPLACE_EXISTING);
         tls.refresh(true);
         assertThat(tls.end()).as("half a pair is not used").isEqualTo(end);
-        PeerCalls callee = start(tls.peers());
+        CallTransport callee = start(tls.peers());
         assertThat(isTakenFor(1, start(certified(1).peers()), 2, callee)).isTrue();
     }
 

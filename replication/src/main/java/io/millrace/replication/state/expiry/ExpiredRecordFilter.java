@@ -26,7 +26,7 @@ public final class ExpiredRecordFilter {
     static final int SPAN = 1 << 20;
 
     /** A range with fewer removable bytes is skipped, because a removal costs an entry. */
-    static final long LEAST_BYTES = 64 << 10;
+    static final long MIN_BYTES = 64 << 10;
 
     private final long from;
     private final long to;
@@ -112,7 +112,7 @@ public final class ExpiredRecordFilter {
         });
         long records = sum[0];
         long unneeded = records - needed.cardinality();
-        return 2 * unneeded >= records && unneeded * ((double) sum[1] / Math.max(1, records)) >= LEAST_BYTES;
+        return 2 * unneeded >= records && unneeded * ((double) sum[1] / Math.max(1, records)) >= MIN_BYTES;
     }
 
     /** Returns whether a record of the partition can be removed. */

@@ -10,10 +10,10 @@ import java.util.List;
 /** Applies operators' orders to a queue: redrive, forget, rewind, purge, park and postpone. */
 final class QueueOrderCommands {
     /** Maximum number of rows that one purge command deletes. */
-    static final int MOST_ROWS = 5_000;
+    static final int MAX_ROWS = 5_000;
 
     /** Maximum number of offsets that one purge command passes: it writes a row of bits for each 1,024 offsets. */
-    static final long MOST_OFFSETS = 4L << 20;
+    static final long MAX_OFFSETS = 4L << 20;
 
     private QueueOrderCommands() {}
 
@@ -113,12 +113,12 @@ final class QueueOrderCommands {
             if (record.offset() < to && record.state() == State.READY) {
                 waiting.add(record);
             }
-            return record.offset() < to && waiting.size() < MOST_ROWS;
+            return record.offset() < to && waiting.size() < MAX_ROWS;
         });
         waiting.forEach(record -> open.move(record, QueueRecord.acked(record.offset(), record.attempt())));
-        long end = Math.min(to, open.mark().horizon() + MOST_OFFSETS);
+        long end = Math.min(to, open.mark().horizon() + MAX_OFFSETS);
         long skipped = open.skipAhead(end);
         open.order(open.mark().orders().purged(to, open.timeMicros()));
-        return new QueueResult.Purged(waiting.size() + skipped, waiting.size() == MOST_ROWS || end < to);
+        return new QueueResult.Purged(waiting.size() + skipped, waiting.size() == MAX_ROWS || end < to);
     }
 }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UniqueIds {
     /** Maximum number of ids in memory before those of applied entries are discarded. */
-    private static final int MOST_IDS_APPLIED = 1 << 15;
+    private static final int MAX_IDS_APPLIED = 1 << 15;
 
     private record Id(int partition, long high, long low) {}
 
@@ -153,7 +153,7 @@ public final class UniqueIds {
 
     /** Records that entries up to and including this one are applied. Their oldest ids are discarded. */
     public void applied(long upToEntry) {
-        while (places.size() > MOST_IDS_APPLIED && entries.getFirst().entry() <= upToEntry) {
+        while (places.size() > MAX_IDS_APPLIED && entries.getFirst().entry() <= upToEntry) {
             Stored oldest = entries.removeFirst();
             from = oldest.entry() + 1;
             oldest.ids()

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.call.CallRefusedException;
-import io.millrace.replication.call.PeerCalls;
+import io.millrace.replication.call.CallTransport;
 import io.millrace.replication.net.Wire;
 import io.millrace.replication.ratis.TestCluster;
 import io.millrace.replication.ratis.TestShard;
@@ -126,8 +126,8 @@ class RaftPortTest {
     }
 
     private static String refusal(TestCluster.Node broker, int kind, byte[] request) throws IOException {
-        try (PeerCalls calls =
-                PeerCalls.start("test", "127.0.0.1", 0, Wire.PLAIN, (any, nothing) -> new CompletableFuture<>())) {
+        try (CallTransport calls =
+                CallTransport.start("test", "127.0.0.1", 0, Wire.PLAIN, (any, nothing) -> new CompletableFuture<>())) {
             ExecutionException failure = catchThrowableOfType(
                     ExecutionException.class,
                     () -> calls.call(1, "127.0.0.1", broker.host.port(), kind, request)

@@ -20,7 +20,7 @@ public sealed interface GroupEvent {
         }
     }
 
-    record Pinged(long stream, long number, List<InHand> inHand) implements GroupEvent {
+    record Pinged(long stream, long number, List<InProgress> inHand) implements GroupEvent {
         public Pinged {
             inHand = List.copyOf(inHand);
         }
@@ -117,5 +117,5 @@ public sealed interface GroupEvent {
     record OpenPartition(PartitionId partition, String topic, long epochsTaken) {}
 
     /** The records that a member is processing: their number, and the age of the oldest. */
-    record InHand(PartitionId partition, long records, long oldestMillis) {}
+    record InProgress(PartitionId partition, long records, long oldestMillis) {}
 }

@@ -49,7 +49,7 @@ public final class GroupState {
     static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Maximum number of owners in one proposal; the others follow in the next ones. */
-    private static final int MOST_OWNERS = 1_000;
+    private static final int MAX_OWNERS = 1_000;
 
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -400,8 +400,8 @@ public final class GroupState {
         if (proposed == null && proposeAt <= now && !(owners.isEmpty() && gone.isEmpty())) {
             proposed = new GroupAction.Propose(
                     ++lastProposal,
-                    owners.subList(0, Math.min(owners.size(), MOST_OWNERS)),
-                    gone.stream().limit(MOST_OWNERS).toList());
+                    owners.subList(0, Math.min(owners.size(), MAX_OWNERS)),
+                    gone.stream().limit(MAX_OWNERS).toList());
             actions.add(proposed);
         }
     }

@@ -33,7 +33,7 @@ public record GroupView(List<MemberView> members, List<SeatView> partitions, boo
             boolean connected,
             long heardNanosAgo,
             int partitions,
-            Map<PartitionId, GroupEvent.InHand> inHand) {
+            Map<PartitionId, GroupEvent.InProgress> inHand) {
         public static final long NEVER = -1;
 
         public MemberView {

@@ -16,7 +16,7 @@ final class Session {
     final MemberFacts facts;
     long stream;
     long heardAt;
-    List<GroupEvent.InHand> inHand = List.of();
+    List<GroupEvent.InProgress> inHand = List.of();
 
     Session(UUID id, MemberFacts facts, long stream, long heardAt) {
         this.id = id;
@@ -38,7 +38,7 @@ final class Session {
     }
 
     GroupView.MemberView view(long nanos, int partitions) {
-        Map<PartitionId, GroupEvent.InHand> full = new HashMap<>();
+        Map<PartitionId, GroupEvent.InProgress> full = new HashMap<>();
         inHand.stream().filter(one -> one.records() > 0).forEach(one -> full.put(one.partition(), one));
         return new GroupView.MemberView(id, facts, !isAway(), nanos - heardAt, partitions, full);
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Builds the record that is published to a dead-letter topic for a dead message. Pure. */
 final class DeadLetter {
     /** Maximum number of times that a message may become a dead letter: beyond that it is not copied again. */
-    private static final int MOST_HOPS = 16;
+    private static final int MAX_HOPS = 16;
 
     private DeadLetter() {}
 
@@ -30,7 +30,7 @@ final class DeadLetter {
                 headers.add(header);
             }
         }
-        if (hops > MOST_HOPS) {
+        if (hops > MAX_HOPS) {
             return null;
         }
         String origin = known.topic().name() + "/" + partition + "/" + state.offset();

@@ -6,13 +6,13 @@ import java.util.UUID;
 /** A worker of a queue, across all its streams to this broker. Used on the queues' thread. */
 public final class Worker {
     /** Maximum credit, however much the worker grants: messages that it has not read yet take memory here. */
-    private static final int MOST_MESSAGES = 10_000;
+    private static final int MAX_MESSAGES = 10_000;
 
-    private static final long MOST_BYTES = 64 << 20;
+    private static final long MAX_BYTES = 64 << 20;
 
     private final UUID session;
     private final AckRate ackRate = new AckRate();
-    private WorkerLine line;
+    private WorkerListener line;
     private WorkerMemory memory;
     private long messages;
     private long bytes;
@@ -29,7 +29,7 @@ public final class Worker {
     /** Whether the worker has taken back its credit, and has granted none since. */
     private boolean isStopped;
 
-    public Worker(UUID session, WorkerLine line) {
+    public Worker(UUID session, WorkerListener line) {
         this.session = session;
         this.line = line;
         this.memory = new WorkerMemory(line.window());
@@ -39,7 +39,7 @@ public final class Worker {
         return session;
     }
 
-    public WorkerLine line() {
+    public WorkerListener line() {
         return line;
     }
 
@@ -48,7 +48,7 @@ public final class Worker {
     }
 
     /** Handles a reconnect of the worker, which keeps its leases. */
-    public void connected(WorkerLine newLine) {
+    public void connected(WorkerListener newLine) {
         line = newLine;
         isConnected = true;
         isStopped = false;
@@ -123,13 +123,13 @@ public final class Worker {
 
     public void credit(int moreMessages, long moreBytes) {
         isStopped = false;
-        messages = Math.min(MOST_MESSAGES, messages + moreMessages);
-        bytes = Math.min(MOST_BYTES, bytes + moreBytes);
+        messages = Math.min(MAX_MESSAGES, messages + moreMessages);
+        bytes = Math.min(MAX_BYTES, bytes + moreBytes);
     }
 
     /** Returns the credit in bytes of delivered messages that the worker has not received. */
     public void refund(List<Delivery> deliveries) {
-        deliveries.forEach(one -> bytes = Math.min(MOST_BYTES, bytes + Delivery.sizeOf(one.record())));
+        deliveries.forEach(one -> bytes = Math.min(MAX_BYTES, bytes + Delivery.sizeOf(one.record())));
     }
 
     /** Voids all credit. The worker is notified when no message is on its way to it. */

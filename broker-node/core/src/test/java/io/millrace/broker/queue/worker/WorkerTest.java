@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class WorkerTest {
     private int drained;
 
-    private final Worker worker = new Worker(new UUID(1, 1), new WorkerLine() {
+    private final Worker worker = new Worker(new UUID(1, 1), new WorkerListener() {
         @Override
         public void deliver(long asOfPing, List<Delivery> deliveries) {}
 

@@ -1,8 +1,8 @@
 package io.millrace.broker.rpc.call;
 
 import io.grpc.ServerCredentials;
-import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.admin.BrokerChanges;
+import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.ClusterHealth;

@@ -97,7 +97,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                             topic,
                             request.getPartitionsList().stream().distinct().toList());
             SubscribeStream stream = new SubscribeStream(
-                    new Subscription(
+                    new FetchSubscription(
                             topic, request.getGroup(), start.of(request, numbers), messages(request), deadlines),
                     reads(),
                     settings.timers(),

@@ -41,7 +41,7 @@ final class SubscribeStream {
     /** Pause between two attempts to read a partition that cannot be read now. */
     private static final long PAUSE_MILLIS = 100;
 
-    private final Subscription subscription;
+    private final FetchSubscription subscription;
     private final Function<FetchRequest, BudgetedRead> reads;
     private final RequestMemory memory = RequestMemory.ofCurrentCall();
     private final CallReset call = CallReset.ofCurrentCall();
@@ -98,7 +98,7 @@ final class SubscribeStream {
 
     /** Must be created in the call's handler. */
     SubscribeStream(
-            Subscription subscription,
+            FetchSubscription subscription,
             Function<FetchRequest, BudgetedRead> reads,
             ScheduledExecutorService timers,
             Executor executor,

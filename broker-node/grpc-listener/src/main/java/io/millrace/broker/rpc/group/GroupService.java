@@ -13,7 +13,7 @@ import io.millrace.broker.group.Explainer;
 import io.millrace.broker.group.Explanation;
 import io.millrace.broker.group.GroupAdmin;
 import io.millrace.broker.group.GroupCore;
-import io.millrace.broker.group.GroupLook;
+import io.millrace.broker.group.GroupInspector;
 import io.millrace.broker.group.GroupPartition;
 import io.millrace.broker.group.GroupSummary;
 import io.millrace.broker.group.state.GroupView;
@@ -200,7 +200,8 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     private DescribeGroupResponse describe(DescribeGroupRequest request) {
-        GroupLook.Description group = groups.look().describe(Callers.current(), request.getGroup(), deadlines.ofCall());
+        GroupInspector.Description group =
+                groups.look().describe(Callers.current(), request.getGroup(), deadlines.ofCall());
         DescribeGroupResponse.Builder response =
                 DescribeGroupResponse.newBuilder().setGroup(summary(group.summary()));
         GroupView view = group.view();
@@ -286,7 +287,8 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     private ExplainGroupResponse explain(ExplainGroupRequest request) {
-        GroupLook.Description group = groups.look().describe(Callers.current(), request.getGroup(), deadlines.ofCall());
+        GroupInspector.Description group =
+                groups.look().describe(Callers.current(), request.getGroup(), deadlines.ofCall());
         Explainer explainer = groups.look().explainer(group);
         ExplainGroupResponse.Builder response = ExplainGroupResponse.newBuilder();
         some(group.partitions(), request.getMaxPartitions())

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * is a fault.
  */
 public record GroupWire(Partitions partitions, RandomGenerator random) {
-    private static final int MOST_TOPICS = 1_000;
+    private static final int MAX_TOPICS = 1_000;
     private static final int LONGEST_NAME = 249;
     private static final long SHORTEST_SESSION_MILLIS = 1_000;
     private static final long LONGEST_SESSION_MILLIS = TimeUnit.MINUTES.toMillis(30);
@@ -47,8 +47,8 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
 
     Joining joining(JoinRequest.Hello hello, String host) {
         String resource = GroupName.resource(hello.getGroup());
-        if (hello.getTopicsCount() == 0 || hello.getTopicsCount() > MOST_TOPICS) {
-            throw Errors.invalid(resource, "A member reads 1 to " + MOST_TOPICS + " topics.")
+        if (hello.getTopicsCount() == 0 || hello.getTopicsCount() > MAX_TOPICS) {
+            throw Errors.invalid(resource, "A member reads 1 to " + MAX_TOPICS + " topics.")
                     .asException();
         }
         if (hello.getInstance().length() > LONGEST_NAME
@@ -127,9 +127,9 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
                 .toList();
     }
 
-    static List<GroupEvent.InHand> inHand(JoinRequest.Ping ping) {
+    static List<GroupEvent.InProgress> inHand(JoinRequest.Ping ping) {
         return ping.getInHandList().stream()
-                .map(one -> new GroupEvent.InHand(
+                .map(one -> new GroupEvent.InProgress(
                         partition(one.getTopicId(), one.getPartition()), one.getRecords(), one.getOldestMillis()))
                 .toList();
     }

@@ -8,7 +8,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.forward.HomeCalls;
 import io.millrace.broker.forward.StreamRelay;
 import io.millrace.broker.group.GroupCoordinator;
-import io.millrace.broker.group.MemberLine;
+import io.millrace.broker.group.MemberListener;
 import io.millrace.broker.group.state.GroupAction;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.rpc.call.CallReset;
@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * member come from the coordinator's thread. The lock guards the response observer.
  */
 final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
-        implements MemberLine, StreamRelay.Back<JoinResponse> {
+        implements MemberListener, StreamRelay.Back<JoinResponse> {
     /** Maximum number of unread messages to the member, beyond what the network buffers. */
-    private static final int MOST_UNREAD = 100;
+    private static final int MAX_UNREAD = 100;
 
     /**
      * Maximum duration of a join, which occupies a thread of the pool for blocking calls. The member retries
@@ -174,7 +174,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
                 return;
             }
             unread = responses.isReady() ? 0 : unread + 1;
-            if (unread > MOST_UNREAD) {
+            if (unread > MAX_UNREAD) {
                 reset.reset("the member does not read");
             } else if (unread == 0 || !(message instanceof GroupAction.Pong)) {
                 responses.onNext(response);

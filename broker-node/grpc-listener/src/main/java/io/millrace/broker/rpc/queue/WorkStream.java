@@ -13,7 +13,7 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
  * the queues' thread. The worker's credit and its window limit deliveries. Unanswered settlements and unread replies are
  * limited too: at a limit no further requests are read. The lock guards the response observer.
  */
-final class WorkStream extends DeliveryStream implements WorkerLine {
-    private static final int MOST_SETTLEMENTS = 1_000;
-    private static final int MOST_UNANSWERED = 32;
-    private static final int MAX_OPEN_SETTLEMENTS = 2 * MOST_SETTLEMENTS;
+final class WorkStream extends DeliveryStream implements WorkerListener {
+    private static final int MAX_SETTLEMENTS = 1_000;
+    private static final int MAX_UNANSWERED = 32;
+    private static final int MAX_OPEN_SETTLEMENTS = 2 * MAX_SETTLEMENTS;
     private static final int MAX_UNREAD_REPLY_BYTES = 64 << 10;
 
     private final QueueCore queues;
@@ -188,9 +188,9 @@ final class WorkStream extends DeliveryStream implements WorkerLine {
 
     private void settle(QueueDispatch.Session worker, WorkRequest.Settle settle) {
         int count = settle.getSettlementsCount();
-        if (count < 1 || count > MOST_SETTLEMENTS) {
+        if (count < 1 || count > MAX_SETTLEMENTS) {
             throw Errors.invalid(
-                            "", "There are 1 to " + MOST_SETTLEMENTS + " settlements in a request, not " + count + ".")
+                            "", "There are 1 to " + MAX_SETTLEMENTS + " settlements in a request, not " + count + ".")
                     .asException();
         }
         List<Settling> wanted =
@@ -239,7 +239,7 @@ final class WorkStream extends DeliveryStream implements WorkerLine {
                 unreadBytes = 0;
             }
             if (isPaused
-                    && unanswered < MOST_UNANSWERED
+                    && unanswered < MAX_UNANSWERED
                     && openSettlements < MAX_OPEN_SETTLEMENTS
                     && unreadBytes < MAX_UNREAD_REPLY_BYTES) {
                 isPaused = false;

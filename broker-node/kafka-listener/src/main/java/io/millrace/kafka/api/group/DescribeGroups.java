@@ -3,7 +3,7 @@ package io.millrace.kafka.api.group;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.group.ClassicGroups;
-import io.millrace.broker.group.GroupLook;
+import io.millrace.broker.group.GroupInspector;
 import io.millrace.broker.group.GroupSummary;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.metadata.routing.Waiting;
@@ -96,7 +96,7 @@ record DescribeGroups(KafkaCore core, Coordinator groups) implements Api.Handler
 
     private DescribedGroup nativeGroup(Call call, String name, long deadline) {
         DescribedGroup result = new DescribedGroup().setGroupId(name);
-        GroupLook.Description group;
+        GroupInspector.Description group;
         try {
             group = core.core().groups().look().members(call.caller(), name, deadline);
         } catch (FaultException e) {

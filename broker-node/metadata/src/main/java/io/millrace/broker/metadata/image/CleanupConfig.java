@@ -31,7 +31,7 @@ public record CleanupConfig(boolean deletes, boolean compacts, Compaction.Rules 
     private static final long DAY_MILLIS = 24 * 3_600_000L;
 
     /** The maximum of the durations. */
-    public static final long MOST_MILLIS = 3650 * DAY_MILLIS;
+    public static final long MAX_MILLIS = 3650 * DAY_MILLIS;
 
     /** Returns the effective values where {@code set} was set. The values must have been checked. */
     public static CleanupConfig effective(Map<String, String> set) {
@@ -83,8 +83,8 @@ public record CleanupConfig(boolean deletes, boolean compacts, Compaction.Rules 
         }
         for (String key : List.of(MIN_LAG, MAX_LAG, DELETE_RETENTION)) {
             String millis = set.get(key);
-            if (millis != null && !TopicConfig.isWithin(millis, 0, MOST_MILLIS)) {
-                return new Wrong(key, millis, "0 to " + MOST_MILLIS + " milliseconds");
+            if (millis != null && !TopicConfig.isWithin(millis, 0, MAX_MILLIS)) {
+                return new Wrong(key, millis, "0 to " + MAX_MILLIS + " milliseconds");
             }
         }
         return null;

@@ -28,14 +28,14 @@ public record TopicConfig(
     public static final String TIMESTAMP_TYPE = "timestamp.type";
     public static final String ID_WINDOW = "message.id.window.millis";
 
-    public static final int LEAST_BATCH_BYTES = 1024;
+    public static final int MIN_BATCH_BYTES = 1024;
     private static final int DEFAULT_BATCH_BYTES = 4 << 20;
 
     /** Longer than every key. */
     private static final int MAX_SHOWN_KEY = 100;
 
-    private static final long LEAST_ID_WINDOW = 1_000;
-    private static final long MOST_ID_WINDOW = 7 * 24 * 3_600_000L;
+    private static final long MIN_ID_WINDOW = 1_000;
+    private static final long MAX_ID_WINDOW = 7 * 24 * 3_600_000L;
     private static final List<String> KEYS = Stream.concat(
                     Stream.of(MAX_BATCH_BYTES, ID_WINDOW, TIMESTAMP_TYPE),
                     Stream.concat(CleanupConfig.KEYS.stream(), TopicRetention.KEYS.stream()))
@@ -108,20 +108,20 @@ public record TopicConfig(
             return unknown;
         }
         String bytes = set.get(MAX_BATCH_BYTES);
-        if (bytes != null && !isWithin(bytes, LEAST_BATCH_BYTES, limitBytes)) {
+        if (bytes != null && !isWithin(bytes, MIN_BATCH_BYTES, limitBytes)) {
             return invalid(
                     resource,
                     MAX_BATCH_BYTES,
                     bytes,
-                    LEAST_BATCH_BYTES + " to " + limitBytes + " bytes (the broker's limits.max-batch-bytes)");
+                    MIN_BATCH_BYTES + " to " + limitBytes + " bytes (the broker's limits.max-batch-bytes)");
         }
         String window = set.get(ID_WINDOW);
-        if (window != null && !window.equals("0") && !isWithin(window, LEAST_ID_WINDOW, MOST_ID_WINDOW)) {
+        if (window != null && !window.equals("0") && !isWithin(window, MIN_ID_WINDOW, MAX_ID_WINDOW)) {
             return invalid(
                     resource,
                     ID_WINDOW,
                     window,
-                    "0 (ids are not looked at), or " + LEAST_ID_WINDOW + " to " + MOST_ID_WINDOW + " milliseconds");
+                    "0 (ids are not looked at), or " + MIN_ID_WINDOW + " to " + MAX_ID_WINDOW + " milliseconds");
         }
         String type = set.get(TIMESTAMP_TYPE);
         if (type != null && Timestamps.of(type) == null) {

@@ -21,10 +21,10 @@ public final class TopicRetention {
 
     private static final String UNLIMITED = "-1";
     private static final String OFF = "0";
-    public static final long LEAST_MILLIS = 1_000;
-    public static final long MOST_MILLIS = Duration.ofDays(36_500).toMillis();
-    public static final long LEAST_BYTES = 1_024;
-    public static final long MOST_BYTES = 1L << 50;
+    public static final long MIN_MILLIS = 1_000;
+    public static final long MAX_MILLIS = Duration.ofDays(36_500).toMillis();
+    public static final long MIN_BYTES = 1_024;
+    public static final long MAX_BYTES = 1L << 50;
 
     private TopicRetention() {}
 
@@ -70,8 +70,8 @@ public final class TopicRetention {
     /** Returns what would be valid instead of an invalid value; null: the value is valid. */
     static @Nullable String expected(String key, String value) {
         boolean isTime = key.equals(MILLIS) || key.equals(UNCONSUMED_MILLIS);
-        long least = isTime ? LEAST_MILLIS : LEAST_BYTES;
-        long most = isTime ? MOST_MILLIS : MOST_BYTES;
+        long least = isTime ? MIN_MILLIS : MIN_BYTES;
+        long most = isTime ? MAX_MILLIS : MAX_BYTES;
         boolean isPolicy = key.equals(UNCONSUMED_MILLIS) || key.equals(UNCONSUMED_BYTES);
         if (value.equals(isPolicy ? OFF : UNLIMITED) || TopicConfig.isWithin(value, least, most)) {
             return null;

@@ -15,19 +15,20 @@ import org.jspecify.annotations.Nullable;
  * depend on the number of topics. A topic keeps its name until it is deleted completely.
  */
 public final class TopicSet {
-    public static final TopicSet EMPTY = new TopicSet(PieceMap.empty(), PieceMap.empty(), PieceMap.empty(), Map.of());
+    public static final TopicSet EMPTY =
+            new TopicSet(PersistentHashMap.empty(), PersistentHashMap.empty(), PersistentHashMap.empty(), Map.of());
 
-    private final PieceMap<UUID, Topic> topics;
-    private final PieceMap<QualifiedName, UUID> names;
-    private final PieceMap<QualifiedName, UUID> queues;
+    private final PersistentHashMap<UUID, Topic> topics;
+    private final PersistentHashMap<QualifiedName, UUID> names;
+    private final PersistentHashMap<QualifiedName, UUID> queues;
 
     /** The number of partitions of each shard. */
     private final Map<Integer, Integer> partitions;
 
     private TopicSet(
-            PieceMap<UUID, Topic> topics,
-            PieceMap<QualifiedName, UUID> names,
-            PieceMap<QualifiedName, UUID> queues,
+            PersistentHashMap<UUID, Topic> topics,
+            PersistentHashMap<QualifiedName, UUID> names,
+            PersistentHashMap<QualifiedName, UUID> queues,
             Map<Integer, Integer> partitions) {
         this.topics = topics;
         this.names = names;
@@ -99,7 +100,7 @@ public final class TopicSet {
             return new TopicSet(topics.with(topic.id(), topic), names, queues, partitions);
         }
         TopicSet others = without(topic.id());
-        PieceMap<QualifiedName, UUID> nextQueues = others.queues;
+        PersistentHashMap<QualifiedName, UUID> nextQueues = others.queues;
         for (String queue : topic.queues().keySet()) {
             nextQueues = nextQueues.with(topic.namespace().qualify(queue), topic.id());
         }
@@ -115,7 +116,7 @@ public final class TopicSet {
         if (topic == null) {
             return this;
         }
-        PieceMap<QualifiedName, UUID> nextQueues = queues;
+        PersistentHashMap<QualifiedName, UUID> nextQueues = queues;
         for (String queue : topic.queues().keySet()) {
             nextQueues = nextQueues.without(topic.namespace().qualify(queue));
         }

@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * its own, and the callers would split into groups that wait for each other.
  */
 final class CommandQueue {
-    private static final int MOST_IN_ENTRY = 500;
+    private static final int MAX_IN_ENTRY = 500;
 
     /** The log takes entries of 128 KiB. */
-    private static final int MOST_BYTES = 96 << 10;
+    private static final int MAX_BYTES = 96 << 10;
 
-    private static final int MOST_WAITING = 10_000;
+    private static final int MAX_WAITING = 10_000;
 
     /** An entry with this number of commands is a burst. */
     private static final int BURST = 8;
@@ -48,7 +48,7 @@ final class CommandQueue {
     private final Log log;
     private final Executor executor;
     private final LongSupplier nanos;
-    private final Queue<Waiting> waiting = new ArrayBlockingQueue<>(MOST_WAITING);
+    private final Queue<Waiting> waiting = new ArrayBlockingQueue<>(MAX_WAITING);
     private final AtomicBoolean isWriting = new AtomicBoolean();
 
     /** The number of commands that ends the wait for the next burst; 0: none is expected. */
@@ -112,7 +112,7 @@ final class CommandQueue {
                     .completeExceptionally(Fault.of(
                                     ErrorCode.OVERLOADED,
                                     "shard/0",
-                                    MOST_WAITING + " changes of the metadata wait already. Try again.")
+                                    MAX_WAITING + " changes of the metadata wait already. Try again.")
                             .asException());
         }
         return added.change();
@@ -152,7 +152,7 @@ final class CommandQueue {
         }
         var unused = entry.whenComplete((results, failure) -> {
             burstDueNanos = nanos.getAsLong() + BURST_WAIT_NANOS;
-            expected = some.size() < BURST ? 0 : Math.min(MOST_IN_ENTRY, waiting.size() + some.size());
+            expected = some.size() < BURST ? 0 : Math.min(MAX_IN_ENTRY, waiting.size() + some.size());
             written();
             for (int i = 0; i < some.size(); i++) {
                 complete(some.get(i).change(), results == null ? null : results.get(i), failure);
@@ -181,9 +181,9 @@ final class CommandQueue {
         List<Waiting> some = new ArrayList<>();
         int bytes = 0;
         Waiting next = waiting.peek();
-        while (next != null && some.size() < MOST_IN_ENTRY) {
+        while (next != null && some.size() < MAX_IN_ENTRY) {
             bytes += next.command().getSerializedSize() + COMMAND_OVERHEAD;
-            if (bytes > MOST_BYTES && !some.isEmpty()) {
+            if (bytes > MAX_BYTES && !some.isEmpty()) {
                 break;
             }
             waiting.remove();

@@ -300,12 +300,12 @@ public final class MetadataShard {
     }
 
     private ClusterImage changed(MetadataEntry.Builder entry) {
-        var unused = shown(entry);
+        var unused = submitAndAwait(entry);
         return view.image();
     }
 
     /** Makes a change, or a list of changes, and waits until this broker shows it. */
-    MetadataChange shown(MetadataEntry.Builder entry) {
+    MetadataChange submitAndAwait(MetadataEntry.Builder entry) {
         long deadline = nanos.getAsLong() + timeout.toNanos();
         MetadataChange change = changes.make(entry, deadline);
         try {

@@ -27,7 +27,7 @@ public final class SharedChanges {
     public SharedChanges(MetadataShard metadata, Executor calls) {
         this.metadata = metadata;
         this.commands = new CommandQueue(
-                entry -> CompletableFuture.completedFuture(results(metadata.shown(asList(entry)))),
+                entry -> CompletableFuture.completedFuture(results(metadata.submitAndAwait(asList(entry)))),
                 calls,
                 metadata.nanos());
     }

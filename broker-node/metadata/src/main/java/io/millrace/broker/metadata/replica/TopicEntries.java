@@ -138,9 +138,10 @@ public record TopicEntries(MetadataShard metadata) {
     /** Returns the refusal of each command. Throws that of a single command, which is the last one. */
     private List<Optional<Fault>> write(CommandList list) {
         if (list.getCommandsCount() > 1) {
-            return metadata.shown(MetadataEntry.newBuilder().setList(list)).refusals();
+            return metadata.submitAndAwait(MetadataEntry.newBuilder().setList(list))
+                    .refusals();
         }
-        var unused = metadata.shown(list.getCommands(0).toBuilder());
+        var unused = metadata.submitAndAwait(list.getCommands(0).toBuilder());
         return List.of(Optional.empty());
     }
 }

@@ -42,7 +42,7 @@ public final class LedTopics {
     private static final Logger LOG = LoggerFactory.getLogger(LedTopics.class);
 
     /** Maximum number of topics of a shard that are handled together. */
-    private static final int MOST_AT_ONCE = 500;
+    private static final int MAX_AT_ONCE = 500;
 
     /** Topics that follow at least this number of others wait for more, since an entry costs much more than a command. */
     private static final int MANY = 16;
@@ -153,7 +153,7 @@ public final class LedTopics {
             return;
         }
         List<Topic> some = open.getOrDefault(id, Set.of()).stream()
-                .limit(MOST_AT_ONCE)
+                .limit(MAX_AT_ONCE)
                 .flatMap(topic -> Stream.ofNullable(seen.get(topic)))
                 .toList();
         List<Topic> declared =
@@ -163,7 +163,7 @@ public final class LedTopics {
         some.stream()
                 .filter(topic -> topic.state() == Topic.State.DELETING)
                 .forEach(topic -> steps.add(delete(shard, topic.id())));
-        long gatherMillis = some.size() < MANY || some.size() == MOST_AT_ONCE ? 0 : GATHER_MILLIS;
+        long gatherMillis = some.size() < MANY || some.size() == MAX_AT_ONCE ? 0 : GATHER_MILLIS;
         var unused = CompletableFuture.allOf(steps.toArray(CompletableFuture[]::new))
                 .whenComplete((done, failure) -> {
                     if (failure != null) {

@@ -26,8 +26,8 @@ final class TopicConfirmations {
     /** Confirmations are postponed for 10 s at most, and all of them fit into the queue of metadata changes. */
     private static final long CHECK_MILLIS = 500;
 
-    private static final int MOST_CHECKS = 20;
-    private static final int MOST_POSTPONED = 5_000;
+    private static final int MAX_CHECKS = 20;
+    private static final int MAX_POSTPONED = 5_000;
 
     private static final long DROP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -35,7 +35,7 @@ final class TopicConfirmations {
     private final Consumer<UUID> onFailed;
     private final Scheduler thread;
     private final LongSupplier nanos;
-    private final Postponed<Created> unconfirmed = new Postponed<>(MOST_CHECKS, MOST_POSTPONED);
+    private final Postponed<Created> unconfirmed = new Postponed<>(MAX_CHECKS, MAX_POSTPONED);
     private boolean isChecking;
 
     /** Runs tasks on the owning thread. */

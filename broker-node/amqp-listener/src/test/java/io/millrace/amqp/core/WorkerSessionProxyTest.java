@@ -7,7 +7,7 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.LogRecord;
@@ -22,21 +22,21 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** A worker follows the leader of its queue. */
-final class LedSessionTest {
+final class WorkerSessionProxyTest {
     private static final Fault BROKEN = Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", "");
 
     private final EmbeddedChannel socket = new EmbeddedChannel();
     private final List<String> events = new ArrayList<>();
-    private final List<WorkerLine> lines = new ArrayList<>();
+    private final List<WorkerListener> lines = new ArrayList<>();
     private final Set<UUID> workers = new HashSet<>();
     private final Set<Runnable> listeners = new HashSet<>();
     private boolean hasLeader = true;
     private int leader = 1;
     private boolean exists = true;
 
-    private final LedSession session = new LedSession(new Brokers(), socket.eventLoop(), new Client());
+    private final WorkerSessionProxy session = new WorkerSessionProxy(new Brokers(), socket.eventLoop(), new Client());
 
-    private final class Brokers implements LedSession.Way {
+    private final class Brokers implements WorkerSessionProxy.Way {
         @Override
         public int leader() {
             return leader;
@@ -63,14 +63,14 @@ final class LedSessionTest {
         }
 
         @Override
-        public QueueDispatch.Session join(int broker, UUID worker, WorkerLine line) {
+        public QueueDispatch.Session join(int broker, UUID worker, WorkerListener line) {
             workers.add(worker);
             lines.add(line);
             return new Joined(broker);
         }
     }
 
-    private final class Client implements LedSession.Receiver {
+    private final class Client implements WorkerSessionProxy.Receiver {
         @Override
         public DeliveryWindow window() {
             return DeliveryWindow.UNLIMITED;
@@ -121,7 +121,7 @@ final class LedSessionTest {
         }
     }
 
-    private WorkerLine newest() {
+    private WorkerListener newest() {
         return lines.get(lines.size() - 1);
     }
 
@@ -146,7 +146,7 @@ final class LedSessionTest {
 
     @Test
     void joinsAgainAfterABreakWhileTheQueueExists() {
-        WorkerLine first = newest();
+        WorkerListener first = newest();
         session.drain();
         first.end(BROKEN);
         socket.runPendingTasks();

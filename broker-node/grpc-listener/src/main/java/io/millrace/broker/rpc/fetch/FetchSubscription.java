@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * leader, are retried for as long as a request may take. The retry reads the partition at the same offset. Any other
  * error ends the subscription, after all records that were read before are sent. Used by one thread at a time.
  */
-final class Subscription {
+final class FetchSubscription {
     private final Topic topic;
     private final String group;
     private final List<SubscribedPartition> partitions;
@@ -31,7 +31,7 @@ final class Subscription {
     private @Nullable Fault failure;
 
     /** @param group empty: none */
-    Subscription(
+    FetchSubscription(
             Topic topic,
             String group,
             List<SubscribedPartition> partitions,

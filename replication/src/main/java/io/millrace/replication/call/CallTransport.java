@@ -1,7 +1,7 @@
 package io.millrace.replication.call;
 
-import io.millrace.replication.net.ConnectionLimit;
 import io.millrace.replication.net.HostNames;
+import io.millrace.replication.net.PeerConnectionLimit;
 import io.millrace.replication.net.Wire;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
  * decides about retries.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failure closes the channel
-public final class PeerCalls implements AutoCloseable {
+public final class CallTransport implements AutoCloseable {
     private static final int CLOSE_MILLIS = 500;
 
     private final EventLoopGroup loop;
@@ -40,7 +40,7 @@ public final class PeerCalls implements AutoCloseable {
     private final ChannelGroup accepted;
     private final Map<InetSocketAddress, CallLink> links = new ConcurrentHashMap<>();
 
-    private PeerCalls(EventLoopGroup loop, HostNames names, Wire wire, Channel server, ChannelGroup accepted) {
+    private CallTransport(EventLoopGroup loop, HostNames names, Wire wire, Channel server, ChannelGroup accepted) {
         this.loop = loop;
         this.names = names;
         this.wire = wire;
@@ -54,11 +54,11 @@ public final class PeerCalls implements AutoCloseable {
      * @param port 0: a free one
      * @throws IOException if the port is not available
      */
-    public static PeerCalls start(String name, String host, int port, Wire wire, CallHandler handler)
+    public static CallTransport start(String name, String host, int port, Wire wire, CallHandler handler)
             throws IOException {
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("calls-" + name, true), NioIoHandler.newFactory());
-        ConnectionLimit limit = new ConnectionLimit();
+        PeerConnectionLimit limit = new PeerConnectionLimit();
         ChannelGroup accepted = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
         ChannelFuture binding = new ServerBootstrap()
                 .group(loop)
@@ -91,7 +91,7 @@ public final class PeerCalls implements AutoCloseable {
                             + binding.cause().getMessage(),
                     binding.cause());
         }
-        return new PeerCalls(loop, new HostNames("call-names-" + name), wire, binding.channel(), accepted);
+        return new CallTransport(loop, new HostNames("call-names-" + name), wire, binding.channel(), accepted);
     }
 
     /** Returns the address on which this broker listens. */

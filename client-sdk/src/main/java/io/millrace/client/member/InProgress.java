@@ -1,4 +1,4 @@
 package io.millrace.client.member;
 
 /** The number of records of a partition that handlers are processing, and the age of the oldest one. */
-public record InHand(long records, long oldestMillis) {}
+public record InProgress(long records, long oldestMillis) {}

@@ -15,7 +15,7 @@ import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueHistory;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
  * @param others null: the broker is standalone
  * @param calls runs calls that block
  */
-public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls, LongSupplier nanos) {
-    private static final Logger LOG = LoggerFactory.getLogger(QueueWays.class);
+public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor calls, LongSupplier nanos) {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueRouter.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration PAUSE = Duration.ofMillis(50);
 
@@ -84,11 +84,11 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
      *
      * @param isPolling they do not count as consumers
      */
-    LedSession.Way workers(AmqpQueue queue, boolean isPolling) {
-        return new LedSession.Way() {
+    WorkerSessionProxy.Way workers(AmqpQueue queue, boolean isPolling) {
+        return new WorkerSessionProxy.Way() {
             @Override
             public int leader() {
-                return QueueWays.this.leader(queue.topic());
+                return QueueRouter.this.leader(queue.topic());
             }
 
             @Override
@@ -111,11 +111,11 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
 
             @Override
             public boolean exists() {
-                return QueueWays.this.exists(queue);
+                return QueueRouter.this.exists(queue);
             }
 
             @Override
-            public QueueDispatch.Session join(int leader, UUID worker, WorkerLine line) {
+            public QueueDispatch.Session join(int leader, UUID worker, WorkerListener line) {
                 if (!exists()) { // another queue may have its name by now
                     throw Fault.of(ErrorCode.UNKNOWN_QUEUE, queue.entry().resource(), "The queue was deleted.")
                             .asException();
@@ -149,7 +149,7 @@ public record QueueWays(Core core, @Nullable RemoteQueues others, Executor calls
     }
 
     /** A worker that takes no messages. */
-    private static final class Visitor implements WorkerLine {
+    private static final class Visitor implements WorkerListener {
         @Override
         public void deliver(long asOfPing, List<Delivery> deliveries) {}
 

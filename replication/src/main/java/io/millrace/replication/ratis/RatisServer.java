@@ -24,24 +24,24 @@ import org.jspecify.annotations.Nullable;
  * The first replicas of a broker share one server. A replica that was created empty later has its own id. It needs its
  * own server, because Ratis gives all groups of a server the same id.
  */
-final class PeerServer implements Closeable {
+final class RatisServer implements Closeable {
     private final RaftPeerId id;
     private final RaftProperties properties;
     private final RaftServer server;
     private final Map<Integer, Path> storage = new LinkedHashMap<>();
 
-    private PeerServer(RaftPeerId id, RaftProperties properties, RaftServer server) {
+    private RatisServer(RaftPeerId id, RaftProperties properties, RaftServer server) {
         this.id = id;
         this.properties = properties;
         this.server = server;
     }
 
     /** @param first the server whose network this one shares; null: this one is the first */
-    static PeerServer start(
+    static RatisServer start(
             RaftPeerId id,
             RatisConfig config,
             RaftPort port,
-            @Nullable PeerServer first,
+            @Nullable RatisServer first,
             StateMachine.Registry machines,
             ThreadGroup threads)
             throws IOException {
@@ -63,7 +63,7 @@ final class PeerServer implements Closeable {
             server.close();
             throw e;
         }
-        return new PeerServer(id, properties, server);
+        return new RatisServer(id, properties, server);
     }
 
     RaftServer raft() {

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param listings limits the concurrent listings, each of which has all groups in memory
  */
-public record GroupLook(
+public record GroupInspector(
         Partitions partitions,
         HomeGroups groups,
         ShardCommands commands,

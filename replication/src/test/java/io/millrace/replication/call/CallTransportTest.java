@@ -25,28 +25,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class PeerCallsTest {
+class CallTransportTest {
     private static final String HOST = "127.0.0.1";
     private static final Duration NOTICED = Duration.ofSeconds(3);
 
-    private final List<PeerCalls> open = new ArrayList<>();
+    private final List<CallTransport> open = new ArrayList<>();
 
-    private PeerCalls start(int port, CallHandler handler) throws IOException {
-        PeerCalls started = PeerCalls.start("test", HOST, port, Wire.PLAIN, handler);
+    private CallTransport start(int port, CallHandler handler) throws IOException {
+        CallTransport started = CallTransport.start("test", HOST, port, Wire.PLAIN, handler);
         open.add(started);
         return started;
     }
 
-    private PeerCalls caller() throws IOException {
+    private CallTransport caller() throws IOException {
         return start(0, (kind, request) -> new CompletableFuture<>());
     }
 
     @AfterEach
     void close() {
-        open.forEach(PeerCalls::close);
+        open.forEach(CallTransport::close);
     }
 
-    private static CompletableFuture<ByteBuffer> call(PeerCalls from, PeerCalls to, int kind, String what) {
+    private static CompletableFuture<ByteBuffer> call(CallTransport from, CallTransport to, int kind, String what) {
         return from.call(1, HOST, to.address().getPort(), kind, what.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -61,13 +61,13 @@ class PeerCallsTest {
     @Test
     void eachCallGetsItsOwnAnswerInWhateverOrderTheyCome() throws Exception {
         List<Runnable> answers = Collections.synchronizedList(new ArrayList<>());
-        PeerCalls peer = start(0, (kind, request) -> {
+        CallTransport peer = start(0, (kind, request) -> {
             String answer = kind + ":" + text(request);
             CompletableFuture<byte[]> future = new CompletableFuture<>();
             answers.add(() -> future.complete(answer.getBytes(StandardCharsets.UTF_8)));
             return future;
         });
-        PeerCalls caller = caller();
+        CallTransport caller = caller();
         List<CompletableFuture<ByteBuffer>> calls = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             calls.add(call(caller, peer, i, "x".repeat(i * 100) + i));
@@ -82,13 +82,13 @@ class PeerCallsTest {
 
     @Test
     void aRefusalSaysWhy() throws Exception {
-        PeerCalls peer = start(0, (kind, request) -> {
+        CallTransport peer = start(0, (kind, request) -> {
             if (kind == 1) {
                 return CompletableFuture.failedFuture(new CallRefusedException("not today"));
             }
             throw new IllegalStateException("broken");
         });
-        PeerCalls caller = caller();
+        CallTransport caller = caller();
         assertThatThrownBy(() -> call(caller, peer, 1, "").get())
                 .hasCauseInstanceOf(CallRefusedException.class)
                 .hasMessageContaining("not today");
@@ -100,8 +100,8 @@ class PeerCallsTest {
     @Test
     void whatWaitsFailsWithItsConnectionAndTheNextCallMakesAnother() throws Exception {
         int port = FreePorts.take(1).get(0);
-        PeerCalls first = start(port, (kind, request) -> new CompletableFuture<>());
-        PeerCalls caller = caller();
+        CallTransport first = start(port, (kind, request) -> new CompletableFuture<>());
+        CallTransport caller = caller();
         CompletableFuture<ByteBuffer> waiting = call(caller, first, 1, "a");
         first.close();
         assertThatThrownBy(waiting::get)
@@ -112,7 +112,7 @@ class PeerCallsTest {
                 .hasCauseInstanceOf(IOException.class)
                 .hasMessageContaining("cannot connect to " + HOST + ":" + port);
 
-        PeerCalls second = start(port, (kind, request) -> done("again"));
+        CallTransport second = start(port, (kind, request) -> done("again"));
         assertThat(text(call(caller, second, 1, "b").get())).isEqualTo("again");
     }
 
@@ -120,7 +120,7 @@ class PeerCallsTest {
     @Test
     void aSilentPeerIsNoticedByTimeAndTheNextCallMakesAnotherConnection() throws Exception {
         CompletableFuture<ByteBuffer> unanswered;
-        PeerCalls caller = caller();
+        CallTransport caller = caller();
         int port;
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             port = silent.getLocalPort();
@@ -129,7 +129,7 @@ class PeerCallsTest {
             assertThatThrownBy(unanswered::get).hasCauseInstanceOf(IOException.class);
             assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(20));
         }
-        PeerCalls peer = start(port, (kind, request) -> done("well"));
+        CallTransport peer = start(port, (kind, request) -> done("well"));
         assertThat(text(call(caller, peer, 2, "b").get())).isEqualTo("well");
     }
 
@@ -137,7 +137,7 @@ class PeerCallsTest {
     @Test
     void aPeerThatTakesLongIsNotSilent() throws Exception {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        PeerCalls peer = start(0, (kind, request) -> answer);
+        CallTransport peer = start(0, (kind, request) -> answer);
         CompletableFuture<ByteBuffer> waiting = call(caller(), peer, 1, "a");
         await().during(NOTICED.plusSeconds(1)).atMost(Duration.ofSeconds(20)).until(() -> !waiting.isDone());
         answer.complete("late".getBytes(StandardCharsets.UTF_8));
@@ -173,7 +173,7 @@ class PeerCallsTest {
 
     @Test
     void silentConnectionsKeepNoPeerOut() throws Exception {
-        PeerCalls peer = start(0, (kind, request) -> done("well"));
+        CallTransport peer = start(0, (kind, request) -> done("well"));
         List<Socket> silent = new ArrayList<>();
         try {
             for (int i = 0; i < 200; i++) {
@@ -190,7 +190,7 @@ class PeerCallsTest {
 
     @Test
     void whoeverBeginsOtherwiseIsSentAway() throws Exception {
-        PeerCalls peer = start(0, (kind, request) -> done("no"));
+        CallTransport peer = start(0, (kind, request) -> done("no"));
         for (String greeting : List.of("GET / HTTP/1.1\r\n\r\n", "MLRCALL\u0007")) {
             try (Socket socket =
                     new Socket(InetAddress.getLoopbackAddress(), peer.address().getPort())) {
@@ -203,8 +203,8 @@ class PeerCallsTest {
 
     @Test
     void closingFailsWhatWaits() throws Exception {
-        PeerCalls peer = start(0, (kind, request) -> new CompletableFuture<>());
-        PeerCalls caller = caller();
+        CallTransport peer = start(0, (kind, request) -> new CompletableFuture<>());
+        CallTransport caller = caller();
         CompletableFuture<ByteBuffer> waiting = call(caller, peer, 1, "a");
         caller.close();
         await().atMost(Duration.ofSeconds(20))

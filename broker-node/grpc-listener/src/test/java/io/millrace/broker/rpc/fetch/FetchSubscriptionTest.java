@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** From answers of a fetch to the messages of a subscription, without a broker. */
-final class SubscriptionTest {
+final class FetchSubscriptionTest {
     private static final Topic TOPIC = new Topic(
             new UUID(1, 2),
             Namespace.DEFAULT,
@@ -54,8 +54,8 @@ final class SubscriptionTest {
 
     private final AtomicLong nanos = new AtomicLong();
 
-    private Subscription subscription(RecordMessages messages, SubscribedPartition... partitions) {
-        return new Subscription(
+    private FetchSubscription subscription(RecordMessages messages, SubscribedPartition... partitions) {
+        return new FetchSubscription(
                 TOPIC, "", List.of(partitions), messages, new Deadlines(Duration.ofSeconds(30), nanos::get));
     }
 
@@ -107,7 +107,7 @@ final class SubscriptionTest {
     }
 
     /** All messages that there are now. */
-    private static List<SubscribeResponse> sent(Subscription subscription) {
+    private static List<SubscribeResponse> sent(FetchSubscription subscription) {
         List<SubscribeResponse> sent = new ArrayList<>();
         for (SubscribeResponse message = subscription.messages().next(bytes -> true);
                 message != null;
@@ -117,7 +117,7 @@ final class SubscriptionTest {
         return sent;
     }
 
-    private static SubscribeResponse next(Subscription subscription) {
+    private static SubscribeResponse next(FetchSubscription subscription) {
         return Objects.requireNonNull(subscription.messages().next(bytes -> true));
     }
 
@@ -130,7 +130,7 @@ final class SubscriptionTest {
 
     @Test
     void goesOnWhereItWasWhileLeadersChange() {
-        Subscription subscription = subscription(all(), endless(0, 5));
+        FetchSubscription subscription = subscription(all(), endless(0, 5));
         assertThat(subscription.next(1_000, 10).getParts(0).getOffset()).isEqualTo(5);
         // A batch may begin below what was asked for.
         assertThat(subscription.take(answer(found(0, batch(3, 4))))).isTrue();
@@ -149,7 +149,7 @@ final class SubscriptionTest {
     /** After a hand-over the old leader answers for a moment still, and ends where it was. */
     @Test
     void waitsWhereALeaderEndsBeforeWhatWasRead() {
-        Subscription subscription = subscription(all(), endless(0, 0));
+        FetchSubscription subscription = subscription(all(), endless(0, 0));
         FetchResult behind = failed(0, ErrorCode.OFFSET_OUT_OF_RANGE, new Fault.OffsetRange(0, 2, 0, 0));
         subscription.next(1_000, 10);
         assertThat(subscription.take(answer(found(0, batch(0, 3))))).isTrue();
@@ -161,7 +161,7 @@ final class SubscriptionTest {
         subscription.take(answer(behind));
         assertEndsWith(subscription, ErrorCode.OFFSET_OUT_OF_RANGE);
 
-        Subscription beyond = subscription(all(), endless(0, 3));
+        FetchSubscription beyond = subscription(all(), endless(0, 3));
         beyond.next(1_000, 10);
         beyond.take(answer(behind));
         assertEndsWith(beyond, ErrorCode.OFFSET_OUT_OF_RANGE);
@@ -169,7 +169,7 @@ final class SubscriptionTest {
 
     @Test
     void givesUpWhatStaysUnreadable() {
-        Subscription subscription = subscription(all(), endless(0, 0));
+        FetchSubscription subscription = subscription(all(), endless(0, 0));
         subscription.next(1_000, 10);
         assertThat(subscription.take(answer(failed(0, ErrorCode.SHARD_UNAVAILABLE, null))))
                 .isFalse();
@@ -183,7 +183,7 @@ final class SubscriptionTest {
     void endsWithAnErrorForTheClientWhenAllElseIsSent() {
         for (FetchResult error : List.of(
                 failed(0, ErrorCode.NOT_LEADER, new Fault.Leader("elsewhere", 1)), failed(0, ErrorCode.FENCED, null))) {
-            Subscription subscription = subscription(all(), endless(0, 0), endless(1, 0));
+            FetchSubscription subscription = subscription(all(), endless(0, 0), endless(1, 0));
             FetchRequest request = subscription.next(1_000, 10);
             int other = 1 - error.getPart();
             assertThat(subscription.take(answer(error, found(other, batch(0, 2)))))
@@ -196,7 +196,7 @@ final class SubscriptionTest {
         }
     }
 
-    private static void assertEndsWith(Subscription subscription, ErrorCode code) {
+    private static void assertEndsWith(FetchSubscription subscription, ErrorCode code) {
         assertThatExceptionOfType(FaultException.class)
                 .isThrownBy(() -> subscription.next(1_000, 10))
                 .satisfies(e -> assertThat(e.fault().code()).isEqualTo(code));
@@ -204,7 +204,7 @@ final class SubscriptionTest {
 
     @Test
     void endsBehindAsManyRecordsAsAreWanted() {
-        Subscription subscription = subscription(new RecordMessages("t", List.of(), true, 3), endless(4, 0));
+        FetchSubscription subscription = subscription(new RecordMessages("t", List.of(), true, 3), endless(4, 0));
         subscription.next(1_000, 10);
         subscription.take(answer(found(0, batch(0, 2), batch(2, 5))));
         List<SubscribeResponse> sent = sent(subscription);
@@ -221,7 +221,7 @@ final class SubscriptionTest {
                         "even", Set.of(ByteString.copyFromUtf8("perhaps"), ByteString.copyFromUtf8("true")))),
                 false,
                 Long.MAX_VALUE);
-        Subscription subscription = subscription(even, endless(4, 0));
+        FetchSubscription subscription = subscription(even, endless(4, 0));
         subscription.next(1_000, 10);
         subscription.take(answer(found(0, batch(0, 4), batch(4, 1))));
         List<SubscribeResponse> sent = sent(subscription);
@@ -250,7 +250,7 @@ final class SubscriptionTest {
 
     @Test
     void sendsWhatLiesBeforeABatchThatCannotBeUnpacked() {
-        Subscription subscription = subscription(all(), endless(0, 0));
+        FetchSubscription subscription = subscription(all(), endless(0, 0));
         subscription.next(1_000, 10);
         ByteBuffer damaged = batch(2, 1);
         damaged.put(damaged.limit() - 1, (byte) 99);
@@ -268,7 +268,7 @@ final class SubscriptionTest {
         SubscribedPartition[] partitions = IntStream.range(0, 3)
                 .mapToObj(number -> new SubscribedPartition(number, 0, 0, number))
                 .toArray(SubscribedPartition[]::new);
-        Subscription subscription = subscription(all(), partitions);
+        FetchSubscription subscription = subscription(all(), partitions);
         List<Integer> first = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             List<FetchPart> parts = subscription.next(1_000, 10).getPartsList();
@@ -285,7 +285,7 @@ final class SubscriptionTest {
 
     @Test
     void splitsWhatIsLargeAndForgetsWhatIsDropped() {
-        Subscription subscription = subscription(all(), endless(0, 0));
+        FetchSubscription subscription = subscription(all(), endless(0, 0));
         subscription.next(1_000, 10);
         subscription.take(answer(found(0, batch(0, 10_000))));
         SubscribeResponse message = next(subscription);

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * hash of their keys. A changed copy shares everything but one path with the original. So a change copies little, and a
  * comparison skips what is shared.
  */
-final class PieceMap<K, V> {
+final class PersistentHashMap<K, V> {
     private static final int BITS = 4;
     private static final int CHILDREN = 1 << BITS;
     private static final int DEPTH = 3;
 
-    private static final PieceMap<?, ?> EMPTY = new PieceMap<>(emptyNode(DEPTH), 0);
+    private static final PersistentHashMap<?, ?> EMPTY = new PersistentHashMap<>(emptyNode(DEPTH), 0);
 
     /** A node is an array of nodes. At depth 0 it is a piece. */
     private final Object root;
@@ -26,14 +26,14 @@ final class PieceMap<K, V> {
 
     private record Entry(int hash, Object key, Object value) {}
 
-    private PieceMap(Object root, int size) {
+    private PersistentHashMap(Object root, int size) {
         this.root = root;
         this.size = size;
     }
 
     @SuppressWarnings("unchecked") // it has no keys or values
-    static <K, V> PieceMap<K, V> empty() {
-        return (PieceMap<K, V>) EMPTY;
+    static <K, V> PersistentHashMap<K, V> empty() {
+        return (PersistentHashMap<K, V>) EMPTY;
     }
 
     private static Object emptyNode(int depth) {
@@ -97,17 +97,17 @@ final class PieceMap<K, V> {
         }
     }
 
-    PieceMap<K, V> with(K key, V value) {
+    PersistentHashMap<K, V> with(K key, V value) {
         int hash = key.hashCode();
         Entry[] piece = piece(hash);
         int index = indexOf(piece, hash, key);
         Entry[] next = new Entry[Math.max(piece.length, index + 1)];
         System.arraycopy(piece, 0, next, 0, piece.length);
         next[index] = new Entry(hash, key, value);
-        return new PieceMap<>(replaced(root, DEPTH, hash, next), size + next.length - piece.length);
+        return new PersistentHashMap<>(replaced(root, DEPTH, hash, next), size + next.length - piece.length);
     }
 
-    PieceMap<K, V> without(K key) {
+    PersistentHashMap<K, V> without(K key) {
         int hash = key.hashCode();
         Entry[] piece = piece(hash);
         int index = indexOf(piece, hash, key);
@@ -118,7 +118,7 @@ final class PieceMap<K, V> {
         if (index < next.length) {
             next[index] = piece[next.length]; // the other entries keep their places, which makes comparisons fast
         }
-        return new PieceMap<>(replaced(root, DEPTH, hash, next), size - 1);
+        return new PersistentHashMap<>(replaced(root, DEPTH, hash, next), size - 1);
     }
 
     private static Object replaced(Object node, int depth, int hash, Entry[] piece) {
@@ -133,7 +133,7 @@ final class PieceMap<K, V> {
     }
 
     /** Returns the keys that only one of the maps has, or whose values differ. */
-    Set<K> differingFrom(PieceMap<K, V> other) {
+    Set<K> differingFrom(PersistentHashMap<K, V> other) {
         Set<K> differing = new HashSet<>();
         addDiffering(root, other.root, DEPTH, differing);
         return differing;
@@ -171,9 +171,9 @@ final class PieceMap<K, V> {
     @Override
     @SuppressWarnings("unchecked") // keys and values are compared as objects
     public boolean equals(@Nullable Object other) {
-        return other instanceof PieceMap<?, ?> map
+        return other instanceof PersistentHashMap<?, ?> map
                 && size == map.size
-                && differingFrom((PieceMap<K, V>) map).isEmpty();
+                && differingFrom((PersistentHashMap<K, V>) map).isEmpty();
     }
 
     @Override

@@ -9,14 +9,14 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
 
-class PieceMapTest {
+class PersistentHashMapTest {
     @Seeds(5)
     void behavesAsAMapAndKeepsItsEarlierVersions(long seed) {
         Random random = new Random(seed);
-        PieceMap<Integer, Integer> map = PieceMap.empty();
+        PersistentHashMap<Integer, Integer> map = PersistentHashMap.empty();
         Map<Integer, Integer> model = new HashMap<>();
         for (int round = 0; round < 10; round++) {
-            PieceMap<Integer, Integer> before = map;
+            PersistentHashMap<Integer, Integer> before = map;
             Map<Integer, Integer> modelBefore = Map.copyOf(model);
             for (int change = random.nextInt(300); change > 0; change--) {
                 int key = random.nextInt(100) * 41 + (random.nextInt(4) << 12); // four keys share a piece
@@ -41,8 +41,8 @@ class PieceMapTest {
         }
     }
 
-    private static void assertEqual(PieceMap<Integer, Integer> map, Map<Integer, Integer> model) {
-        PieceMap<Integer, Integer> rebuilt = PieceMap.empty();
+    private static void assertEqual(PersistentHashMap<Integer, Integer> map, Map<Integer, Integer> model) {
+        PersistentHashMap<Integer, Integer> rebuilt = PersistentHashMap.empty();
         for (Map.Entry<Integer, Integer> entry : model.entrySet()) {
             assertThat(map.get(entry.getKey())).isEqualTo(entry.getValue());
             rebuilt = rebuilt.with(entry.getKey(), entry.getValue());

@@ -5,7 +5,7 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
-import io.millrace.broker.queue.worker.WorkerLine;
+import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * the new one under the same id, so it keeps its leases. The former leader and this broker may learn of the change in
  * either order, so the session reacts to both. Used on the connection's event loop.
  */
-final class LedSession {
+final class WorkerSessionProxy {
     private static final int PAUSE_MILLIS = 100;
 
     private final UUID id = UUID.randomUUID();
@@ -59,7 +59,7 @@ final class LedSession {
         boolean exists();
 
         /** @throws FaultException the worker tries again while the queue exists */
-        QueueDispatch.Session join(int leader, UUID worker, WorkerLine line);
+        QueueDispatch.Session join(int leader, UUID worker, WorkerListener line);
     }
 
     /** Receives what the queue sends, on the event loop. */
@@ -76,7 +76,7 @@ final class LedSession {
     }
 
     /** Joins the queue. @throws FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY */
-    LedSession(Way way, EventLoop loop, Receiver receiver) {
+    WorkerSessionProxy(Way way, EventLoop loop, Receiver receiver) {
         this.way = way;
         this.loop = loop;
         this.receiver = receiver;
@@ -149,7 +149,7 @@ final class LedSession {
     }
 
     /** Passes what comes on other threads to the event loop. Only the newest one decides about the session. */
-    private final class Line implements WorkerLine {
+    private final class Line implements WorkerListener {
         private void run(Runnable task) {
             loop.execute(() -> {
                 if (line == this && !isOver) {
@@ -184,12 +184,12 @@ final class LedSession {
 
         @Override
         public void moved() {
-            run(LedSession.this::moved);
+            run(WorkerSessionProxy.this::moved);
         }
 
         @Override
         public void end(Fault why) {
-            run(LedSession.this::broken);
+            run(WorkerSessionProxy.this::broken);
         }
     }
 

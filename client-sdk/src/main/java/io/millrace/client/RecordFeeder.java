@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
  * Reads records while the {@link WorkQueue} has capacity. Owned by the subscription's reader thread, which alone uses
  * the consumer; other threads send it {@linkplain #order orders}.
  */
-final class Intake {
-    private static final Logger LOG = LoggerFactory.getLogger(Intake.class);
+final class RecordFeeder {
+    private static final Logger LOG = LoggerFactory.getLogger(RecordFeeder.class);
 
     private final Consumer consumer;
     private final WorkQueue queue;
@@ -27,7 +27,7 @@ final class Intake {
     private final Queue<Runnable> orders = new ConcurrentLinkedQueue<>();
 
     /** @param maxParked reading of a partition pauses when it has this many records behind parked keys */
-    Intake(Consumer consumer, WorkQueue queue, int maxParked) {
+    RecordFeeder(Consumer consumer, WorkQueue queue, int maxParked) {
         this.consumer = consumer;
         this.queue = queue;
         this.maxParked = maxParked;

@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
  * @param reads runs reads of records
  * @param timers only passes tasks to the other executors
  */
-public record Surroundings(
+public record FrontEndContext(
         ClusterHealth health,
         SilentBrokers silentBrokers,
         Metrics metrics,

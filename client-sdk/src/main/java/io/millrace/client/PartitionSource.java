@@ -4,7 +4,7 @@ package io.millrace.client;
  * The partitions that a subscription must read, and their committed positions. Owned by the reader's thread, which
  * alone calls it.
  */
-interface Allotment {
+interface PartitionSource {
 
     /**
      * Updates the partitions that are read to those that must be read, and commits positions when they are due. Does

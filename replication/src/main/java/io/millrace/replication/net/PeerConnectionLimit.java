@@ -20,13 +20,13 @@ import org.slf4j.LoggerFactory;
  * them.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a closed channel needs no further handling
-public final class ConnectionLimit {
+public final class PeerConnectionLimit {
     /** More than the number of brokers that can share one address, behind a sidecar or NAT. */
     private static final int PER_ADDRESS = 128;
 
     private static final int SILENT = 1_024;
 
-    private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
+    private static final Logger log = LoggerFactory.getLogger(PeerConnectionLimit.class);
 
     private final int perAddress;
     private final int silent;
@@ -41,12 +41,12 @@ public final class ConnectionLimit {
     @GuardedBy("this")
     private boolean isTold;
 
-    public ConnectionLimit() {
+    public PeerConnectionLimit() {
         this(PER_ADDRESS, SILENT);
     }
 
     /** @param silent maximum number of connections, over all addresses, whose peer has not identified itself */
-    ConnectionLimit(int perAddress, int silent) {
+    PeerConnectionLimit(int perAddress, int silent) {
         this.perAddress = perAddress;
         this.silent = silent;
     }

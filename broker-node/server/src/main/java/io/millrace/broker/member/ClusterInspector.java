@@ -25,7 +25,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Queries the state of the replicas on all brokers. Thread safe. */
-record ClusterLook(
+record ClusterInspector(
         int self,
         OwnReplicas own,
         PeerClient peers,

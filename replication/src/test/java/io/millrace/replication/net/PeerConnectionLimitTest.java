@@ -9,8 +9,8 @@ import java.net.SocketAddress;
 import java.net.UnknownHostException;
 import org.junit.jupiter.api.Test;
 
-class ConnectionLimitTest {
-    private final ConnectionLimit limit = new ConnectionLimit(3, 5);
+class PeerConnectionLimitTest {
+    private final PeerConnectionLimit limit = new PeerConnectionLimit(3, 5);
 
     private static final class From extends EmbeddedChannel {
         private final SocketAddress address;

@@ -4,7 +4,7 @@ import io.millrace.error.Fault;
 import java.util.List;
 
 /** Receives the deliveries and notifications for a worker. Called on the queues' thread: must not block. */
-public interface WorkerLine {
+public interface WorkerListener {
     /** Returns where the memory for deliveries comes from: the same window on each call. */
     default DeliveryWindow window() {
         return DeliveryWindow.UNLIMITED;
