@@ -21,4 +21,22 @@
     <module>kafka-listener</module>
     <module>amqp-listener</module>
   </modules>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- Tests use the fixtures of the modules that they depend on, such as the server's test broker. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>
