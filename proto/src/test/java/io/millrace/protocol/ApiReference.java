@@ -102,7 +102,7 @@ final class ApiReference {
 
                 <!-- Rendered by ApiReferenceTest from proto/src/main/protobuf/millrace/v1; change it there. The test compares. -->
 
-                All gRPC calls of a broker, on port 7070. [clients.md](clients.md) shows how to use them from any language. Errors are returned as [ErrorDetail](#errordetail), with the codes of [errors.md](errors.md).
+                All gRPC calls of a broker, on port 7070. [clients.md](../develop/clients.md) shows how to use them from any language. Errors are returned as [ErrorDetail](#errordetail), with the codes of [errors.md](errors.md).
                 Field numbers are permanent, and both sides ignore unknown fields.
                 """);
         blocks.stream().filter(block -> block.kind().equals("service")).forEach(block -> service(page, block));

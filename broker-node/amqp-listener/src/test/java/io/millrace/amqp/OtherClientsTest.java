@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullStage
 final class OtherClientsTest {
     private static final Path PROGRAMS =
-            Path.of("../integration-tests/clients/amqp").toAbsolutePath();
+            Path.of("../../integration-tests/clients/amqp").toAbsolutePath();
     private static final Path EXPECTED = PROGRAMS.resolve("features.txt");
 
     @TempDir

@@ -57,7 +57,7 @@ class ListenerTest {
     @Test
     void aBrokerExposesWhatAlertsUse() throws Exception {
         Set<String> names = new TreeSet<>();
-        Matcher found = METRIC.matcher(Files.readString(Path.of("../deploy/monitoring/alerts.yml")));
+        Matcher found = METRIC.matcher(Files.readString(Path.of("../../deploy/monitoring/alerts.yml")));
         while (found.find()) {
             names.add(found.group());
         }

@@ -35,9 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What alerts, dashboard and runbook name is there: a broker exposes each metric, and the runbook has a section for each alert. */
 class MonitoringTest {
-    private static final Path ALERTS = Path.of("../deploy/monitoring/alerts.yml");
-    private static final Path DASHBOARD = Path.of("../deploy/monitoring/dashboard.json");
-    private static final Path RUNBOOK = Path.of("../docs/operate/runbook.md");
+    private static final Path ALERTS = Path.of("../../deploy/monitoring/alerts.yml");
+    private static final Path DASHBOARD = Path.of("../../deploy/monitoring/dashboard.json");
+    private static final Path RUNBOOK = Path.of("../../docs/operate/runbook.md");
     private static final String KAFKA = "millrace_kafka_";
     private static final Pattern METRIC = Pattern.compile("\\b(millrace|jvm|process|system|disk)(_[a-z0-9]+)+\\b");
 

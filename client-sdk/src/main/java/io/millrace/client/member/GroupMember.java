@@ -257,7 +257,7 @@ public final class GroupMember {
         for (Duty each : duties.all()) {
             InProgress hand = hands.get(each.partition());
             if (hand != null) {
-                ping.addInHand(JoinRequest.InProgress.newBuilder()
+                ping.addInHand(JoinRequest.InHand.newBuilder()
                         .setTopicId(each.topicId())
                         .setPartition(each.partition().partition())
                         .setRecords(hand.records())

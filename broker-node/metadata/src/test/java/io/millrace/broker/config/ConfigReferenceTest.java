@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /** Holds {@code docs/reference/configuration.md} and the example configuration equal to the code; {@code -Dmillrace.rewrite=true} writes them anew. */
 final class ConfigReferenceTest {
-    private static final Path PAGE = Path.of("..", "docs", "reference", "configuration.md");
-    private static final Path EXAMPLE = Path.of("..", "deploy", "conf", "millrace.yaml");
+    private static final Path PAGE = Path.of("..", "..", "docs", "reference", "configuration.md");
+    private static final Path EXAMPLE = Path.of("..", "..", "deploy", "conf", "millrace.yaml");
 
     @Test
     void pageSaysWhatTheCodeSays() throws IOException {
