@@ -1,6 +1,6 @@
 package io.millrace.amqp.core;
 
-import io.millrace.amqp.state.ExpectedBurst;
+import io.millrace.amqp.state.Linger;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * have an answer; then the failed ones are sent again, in their order. Any thread adds messages; all
  * other state belongs to one event loop.
  *
- * <p>After many confirms, a batch waits briefly for as many messages: see {@link ExpectedBurst}.
+ * <p>After many confirms, a batch waits briefly for as many messages: see {@link Linger}.
  */
 final class BatchSender {
     /** A partition detects the repetition of this number of batches of a producer. */
@@ -45,6 +45,9 @@ final class BatchSender {
 
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+    static final Duration MAX_LINGER = Duration.ofMillis(4);
+
+    private static final int MIN_BURST = 16;
     private static final int PAUSE_MILLIS = 50;
     private static final int FULL_PAUSE_MILLIS = 500;
     private static final int MAX_BYTES = 1 << 20;
@@ -70,10 +73,10 @@ final class BatchSender {
     /** The next batch, which has its memory and is not sent yet. */
     private @Nullable Batch prepared;
 
-    private final ExpectedBurst burst = new ExpectedBurst();
+    private final Linger linger = new Linger(MIN_BURST, MAX_LINGER);
 
     /** Ends the wait for the expected messages; null: no batch waits. */
-    private @Nullable Future<?> burstTimeout;
+    private @Nullable Future<?> lingerTimeout;
 
     private boolean isPreparing;
     private int unanswered;
@@ -169,7 +172,7 @@ final class BatchSender {
 
     /** Builds the next batch once there is memory for it, and continues. */
     private void prepare() {
-        if (isPreparing || waiting.isEmpty() || awaitsBurst()) {
+        if (isPreparing || waiting.isEmpty() || lingers()) {
             return;
         }
         isPreparing = true;
@@ -181,7 +184,7 @@ final class BatchSender {
             bytes += next.bytes();
             some.add(next);
         }
-        burst.batched(some.size());
+        linger.batched(some.size());
         int capacity = (int) bytes;
         memory.admit(Caller.BROKER, Lane.APPEND, capacity, loop, grant -> {
             BatchBuilder records = new BatchBuilder(capacity);
@@ -194,22 +197,21 @@ final class BatchSender {
     }
 
     /** Returns whether the next batch waits for more messages. It then continues by itself. */
-    private boolean awaitsBurst() {
-        boolean isIncomplete = burst.isIncomplete(waiting.size(), nanos.getAsLong());
-        if (isIncomplete && burstTimeout == null) {
-            burstTimeout = loop.schedule(
+    private boolean lingers() {
+        long remainingNanos = linger.remainingNanos(waiting.size(), nanos.getAsLong());
+        if (remainingNanos > 0 && lingerTimeout == null) {
+            lingerTimeout = loop.schedule(
                     () -> {
-                        burstTimeout = null;
-                        burst.timedOut();
+                        lingerTimeout = null;
                         next();
                     },
-                    ExpectedBurst.WAIT.toMillis(),
-                    TimeUnit.MILLISECONDS);
-        } else if (!isIncomplete && burstTimeout != null) {
-            burstTimeout.cancel(false);
-            burstTimeout = null;
+                    remainingNanos,
+                    TimeUnit.NANOSECONDS);
+        } else if (remainingNanos == 0 && lingerTimeout != null) {
+            lingerTimeout.cancel(false);
+            lingerTimeout = null;
         }
-        return isIncomplete;
+        return remainingNanos > 0;
     }
 
     private void number(Batch batch) {
@@ -231,7 +233,7 @@ final class BatchSender {
         unanswered--;
         if (fault == null) {
             batch.isStored = true;
-            burst.confirmed(batch.waiters.size(), nanos.getAsLong());
+            linger.responded(batch.waiters.size(), nanos.getAsLong());
             for (Batch first = inFlight.peek(); first != null && first.isStored; first = inFlight.peek()) {
                 inFlight.remove();
             }

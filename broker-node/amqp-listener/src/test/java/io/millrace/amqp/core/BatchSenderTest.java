@@ -3,7 +3,7 @@ package io.millrace.amqp.core;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.amqp.state.ExpectedBurst;
+import io.millrace.amqp.state.Linger;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
@@ -124,6 +124,7 @@ final class BatchSenderTest {
     }
 
     private void pause() {
+        partition.nanos += BatchSender.MAX_LINGER.toNanos();
         socket.advanceTimeBy(1, TimeUnit.SECONDS);
         socket.runScheduledPendingTasks();
         socket.runPendingTasks();
@@ -174,7 +175,8 @@ final class BatchSenderTest {
         store(0);
         publish(20, 21);
 
-        socket.advanceTimeBy(ExpectedBurst.WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        partition.nanos += BatchSender.MAX_LINGER.toNanos();
+        socket.advanceTimeBy(BatchSender.MAX_LINGER.toMillis(), TimeUnit.MILLISECONDS);
         socket.runPendingTasks();
         assertThat(partition.arriving).hasSize(1);
         publish(21, 22);
@@ -187,7 +189,7 @@ final class BatchSenderTest {
         publish(0, 20);
         store(0);
 
-        partition.nanos += ExpectedBurst.EXPIRY.toNanos();
+        partition.nanos += Linger.EXPIRY.toNanos();
         publish(20, 21);
 
         assertThat(partition.arriving).hasSize(1);
