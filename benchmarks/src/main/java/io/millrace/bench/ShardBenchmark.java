@@ -90,7 +90,7 @@ public class ShardBenchmark {
 
     @Setup(Level.Trial)
     public void fill() {
-        ShardCommand create =
+        ShardCommand<?> create =
                 new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(PARTITION, 0, 0)));
         shard.machine()
                 .apply(

@@ -4,7 +4,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
-import io.millrace.replication.state.CommandResult;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -22,7 +21,7 @@ public final class Executed {
      * @param what name of the task in faults: "the expiry of ..."
      * @throws FaultException as {@link Shard#execute}
      */
-    public static CommandResult await(CompletableFuture<CommandResult> command, int shard, String what) {
+    public static <T> T await(CompletableFuture<T> command, int shard, String what) {
         try {
             return command.get(2 * TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {

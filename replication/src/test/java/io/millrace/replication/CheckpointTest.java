@@ -76,7 +76,7 @@ class CheckpointTest {
         execute(new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(id, 0, 0))));
     }
 
-    private void execute(ShardCommand command) {
+    private void execute(ShardCommand<?> command) {
         ShardRig.get(replica.shard.execute(command, soon()));
     }
 

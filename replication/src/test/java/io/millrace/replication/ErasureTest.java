@@ -74,7 +74,7 @@ class ErasureTest {
     /** Orders it, writes on, and does what a broker does now and then, until the replica says that it is done. */
     private void order(DiskReplica replica) {
         CommandResult ordered = execute(replica, new ShardCommand.OrderErasure());
-        long index = ((CommandResult.ErasureOrdered) ordered).raftIndex();
+        long index = ((ShardCommand.ErasureOrdered) ordered).raftIndex();
         // Files go away on a thread that pauses by the machine's clock.
         await().atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(20))
@@ -99,9 +99,10 @@ class ErasureTest {
                 .join();
     }
 
-    private CommandResult execute(DiskReplica replica, ShardCommand command) {
+    private CommandResult execute(DiskReplica replica, ShardCommand<?> command) {
         return ShardRig.get(replica.shard.execute(
-                command, time.getAsLong() + Duration.ofSeconds(30).toNanos()));
+                        command, time.getAsLong() + Duration.ofSeconds(30).toNanos()))
+                .result();
     }
 
     private void append(DiskReplica replica, PartitionId id, String key, String value) {

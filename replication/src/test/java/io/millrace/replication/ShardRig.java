@@ -126,8 +126,8 @@ public final class ShardRig implements AutoCloseable {
         return get(append(id, batch));
     }
 
-    public CommandResult execute(ShardCommand command) {
-        return get(shard.execute(command, soon()));
+    public CommandResult execute(ShardCommand<?> command) {
+        return get(shard.execute(command, soon())).result();
     }
 
     public static <T> T get(CompletableFuture<T> future) {

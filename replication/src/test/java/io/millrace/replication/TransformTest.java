@@ -60,7 +60,7 @@ class TransformTest {
 
     private static long claim(ShardRig rig) {
         CommandResult result = rig.execute(new ShardCommand.ClaimPosition(handle(rig), GROUP, MEMBER, 0));
-        return ((CommandResult.PositionClaimed) result).ownerEpoch();
+        return ((ShardCommand.PositionClaimed) result).ownerEpoch();
     }
 
     /** P0 has three records, and the group begins at the first. */
@@ -116,7 +116,7 @@ class TransformTest {
             get(first);
             get(second);
 
-            CompletableFuture<CommandResult> claimed = rig.shard.execute(
+            CompletableFuture<?> claimed = rig.shard.execute(
                     new ShardCommand.ClaimPosition(handle(rig), GROUP, new UUID(9, 9), 0), rig.soon());
             await().until(() -> log[0].waiting() == 1);
             CompletableFuture<List<Appended>> late = write(rig, "C", move(epoch, 2, 3));

@@ -101,8 +101,8 @@ public final class LeaseTimes {
         this.openedNanos = nanos.getAsLong();
     }
 
-    void applied(List<ShardCommand> commands) {
-        for (ShardCommand command : commands) {
+    void applied(List<ShardCommand<?>> commands) {
+        for (ShardCommand<?> command : commands) {
             if (command instanceof OnQueue queue) {
                 applied(queue);
             } else if (command instanceof ShardCommand.DropPartitions drop) {

@@ -26,9 +26,7 @@ import io.millrace.storage.Rows;
 import io.millrace.storage.clean.DeadBytes;
 import io.millrace.storage.clean.DeadFileCleaner;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -153,7 +151,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
             transaction.lock();
             try (PartitionIndex.Transaction rows = index.begin()) {
                 result = Applier.apply(new EntryContext(term, raftIndex), header, payload, payloads, rows);
-                touched = touched(header, result, rows);
+                touched = touched(result, rows);
                 if (header.commands().stream().anyMatch(ShardCommand.OrderErasure.class::isInstance)) {
                     dead.order(rows, raftIndex);
                 }
@@ -181,42 +179,19 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
         return result;
     }
 
-    private void reportDeaths(List<ShardCommand> commands, List<CommandResult> results) {
+    private void reportDeaths(List<ShardCommand<?>> commands, List<CommandResult> results) {
         for (int i = 0; i < commands.size(); i++) {
             if (commands.get(i) instanceof ShardCommand.OnQueue command
-                    && results.get(i) instanceof CommandResult.QueueChanged changed
+                    && results.get(i) instanceof ShardCommand.QueueChanged changed
                     && changed.result().hasDeaths()) {
                 listener.messagesDied(command.topic());
             }
         }
     }
 
-    private static List<Partition> touched(EntryHeader header, EntryResult result, Rows rows) {
-        Set<Integer> handles = new LinkedHashSet<>();
-        for (AppendPart part : header.parts()) {
-            handles.add(part.partition());
-        }
-        for (CommandResult each : result.results()) {
-            if (each instanceof CommandResult.PartitionsCreated created) {
-                handles.addAll(created.handles());
-            }
-        }
-        for (ShardCommand command : header.commands()) {
-            if (command instanceof ShardCommand.TrimPartition trim) {
-                Partition trimmed = PartitionRow.find(rows, trim.partition());
-                if (trimmed != null) {
-                    handles.add(trimmed.handle());
-                }
-            }
-            if (command instanceof ShardCommand.DropPartitions drop) {
-                // The remaining partitions of the topic, if one command does not drop all.
-                PartitionRow.ofTopic(rows, drop.topic()).forEach(partition -> handles.add(partition.handle()));
-            } else if (command instanceof ShardCommand.ReplaceBatches replace) {
-                handles.add(replace.partition());
-            }
-        }
-        List<Partition> touched = new ArrayList<>(handles.size());
-        for (int handle : handles) {
+    private static List<Partition> touched(EntryResult result, Rows rows) {
+        List<Partition> touched = new ArrayList<>(result.changedPartitions().size());
+        for (int handle : result.changedPartitions()) {
             Partition partition = PartitionRow.get(rows, handle);
             if (partition != null) { // null: dropped by the same entry
                 touched.add(partition);
@@ -228,13 +203,13 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
     private void publish(AppliedMark mark, EntryHeader header, List<Partition> touched) {
         // Drops come first, so that the partitions in the rows at the end of the entry stay in the table.
         List<PartitionId> dropped = new ArrayList<>();
-        for (ShardCommand command : header.commands()) {
+        for (ShardCommand<?> command : header.commands()) {
             if (command instanceof ShardCommand.DropPartitions drop) {
                 dropped.addAll(table.removeTopic(drop.topic()));
             }
         }
         touched.forEach(table::put);
-        for (ShardCommand command : header.commands()) {
+        for (ShardCommand<?> command : header.commands()) {
             if (command instanceof ShardCommand.TakeSums take) {
                 sums.put(take.id(), new PartitionSums(mark.raftIndex(), table.rows()));
             }
@@ -252,7 +227,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
 
     private void count(EntryResult result) {
         for (CommandResult each : result.results()) {
-            if (each instanceof CommandResult.PartitionTrimmed trimmed) {
+            if (each instanceof ShardCommand.PartitionTrimmed trimmed) {
                 trimmedBytes.add(trimmed.bytes());
                 trimmedRecords.add(trimmed.records());
             }

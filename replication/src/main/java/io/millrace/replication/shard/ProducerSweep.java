@@ -2,8 +2,6 @@ package io.millrace.replication.shard;
 
 import io.millrace.error.FaultException;
 import io.millrace.replication.Executed;
-import io.millrace.replication.state.CommandResult;
-import io.millrace.replication.state.CommandResult.ProducersExpired;
 import io.millrace.replication.state.ShardCommand.ExpireProducers;
 import io.millrace.replication.state.ShardCommand.ProducerKey;
 import java.time.Duration;
@@ -41,13 +39,11 @@ public final class ProducerSweep {
         if (command == null) {
             return false;
         }
-        CommandResult result = Executed.await(
-                shard.execute(command, nanoTime.getAsLong() + Executed.TIMEOUT.toNanos()),
-                shard.id(),
-                "the expiry of producers");
-        if (!(result instanceof ProducersExpired)) {
-            throw new IllegalStateException("the shard answers an expiry with " + result);
-        }
+        Executed.await(
+                        shard.execute(command, nanoTime.getAsLong() + Executed.TIMEOUT.toNanos()),
+                        shard.id(),
+                        "the expiry of producers")
+                .orThrow("shard/" + shard.id());
         List<ProducerKey> named = command.producers();
         last = named.get(named.size() - 1);
         return true;

@@ -24,6 +24,7 @@ import io.millrace.replication.read.GroupReads;
 import io.millrace.replication.read.LogStarts;
 import io.millrace.replication.read.PartitionReader;
 import io.millrace.replication.read.QueueReads;
+import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.EntryResult;
 import io.millrace.replication.state.EpochStart;
@@ -344,18 +345,20 @@ public final class Shard implements AutoCloseable {
     }
 
     /**
-     * Executes a command. A refusal is a value ({@link CommandResult.Refused}); faults are as for {@link #append}. A
+     * Executes a command. A refusal is part of the outcome; faults are as for {@link #append}. A
      * {@link TrimPartition} may be executed only in part, so that one apply stays short. Its answer contains the log
      * start that was reached, and the caller must send the command again.
      */
-    public CompletableFuture<CommandResult> execute(ShardCommand command, long deadlineNanos) {
+    public <R extends CommandResult> CompletableFuture<CommandOutcome<R>> execute(
+            ShardCommand<R> command, long deadlineNanos) {
         return propose(
-                command instanceof TrimPartition trim ? starts.part(trim, Expiry.EXTENTS_AT_ONCE) : command,
-                deadlineNanos);
+                        command instanceof TrimPartition trim ? starts.part(trim, Expiry.EXTENTS_AT_ONCE) : command,
+                        deadlineNanos)
+                .thenApply(CommandOutcome::new);
     }
 
     /** Executes commands in their order, without splitting them, in one entry if they fit. */
-    public List<CompletableFuture<CommandResult>> executeTogether(List<ShardCommand> commands, long deadlineNanos) {
+    public List<CompletableFuture<CommandResult>> executeTogether(List<ShardCommand<?>> commands, long deadlineNanos) {
         List<CompletableFuture<CommandResult>> results = new ArrayList<>(commands.size());
         Runnable proposals = () -> commands.forEach(command -> results.add(propose(command, deadlineNanos)));
         ShardWriter started = writer;
@@ -372,20 +375,23 @@ public final class Shard implements AutoCloseable {
      *
      * @param members {@code millrace.internal.v1.GroupMembers}; must not change until the future completes
      */
-    public CompletableFuture<CommandResult> putMembers(
+    public CompletableFuture<CommandOutcome<ShardCommand.GroupChanged>> putMembers(
             UUID group, int generation, int count, ByteBuffer members, long deadlineNanos) {
         return propose(
-                new ShardCommand.PutMembers(group, generation, count, members.remaining()), members, deadlineNanos);
+                        new ShardCommand.PutMembers(group, generation, count, members.remaining()),
+                        members,
+                        deadlineNanos)
+                .thenApply(CommandOutcome::new);
     }
 
     /** Executes a command without splitting it. */
-    CompletableFuture<CommandResult> propose(ShardCommand command, long deadlineNanos) {
+    CompletableFuture<CommandResult> propose(ShardCommand<?> command, long deadlineNanos) {
         ByteBuffer payload = command instanceof FillLog ? FillLog.payload() : ByteBuffer.allocate(0);
         return propose(command, payload, deadlineNanos);
     }
 
     /** @param payload batches of the command, which must not change until the future completes */
-    private CompletableFuture<CommandResult> propose(ShardCommand command, ByteBuffer payload, long deadlineNanos) {
+    private CompletableFuture<CommandResult> propose(ShardCommand<?> command, ByteBuffer payload, long deadlineNanos) {
         CompletableFuture<CommandResult> future = new CompletableFuture<>();
         submit(new Command(command, payload, resource(), deadlineNanos, nanoTime.getAsLong(), future));
         return future;

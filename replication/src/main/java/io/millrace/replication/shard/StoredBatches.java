@@ -9,6 +9,7 @@ import io.millrace.replication.extent.ExtentReader.DamageException;
 import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.extent.StoredExtents.Serving;
 import io.millrace.replication.state.Cleaning;
+import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
@@ -16,7 +17,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
-import io.millrace.replication.state.apply.BatchReplacement;
+import io.millrace.replication.state.command.BatchReplacement;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
@@ -53,7 +54,7 @@ public record StoredBatches(
 
     /** Proposes a command with the batches that belong to it. */
     interface Proposer {
-        CompletableFuture<CommandResult> propose(ShardCommand command, ByteBuffer batches, Duration timeout);
+        CompletableFuture<CommandResult> propose(ShardCommand<?> command, ByteBuffer batches, Duration timeout);
     }
 
     /** Calls a read, and repeats it once if it found damage that could be repaired. */
@@ -152,8 +153,8 @@ public record StoredBatches(
                         by.batches().remaining(),
                         by.batchCount(),
                         by.records());
-        CommandResult result = execute(id, command, by == null ? ByteBuffer.allocate(0) : by.batches());
-        return result instanceof CommandResult.BatchesReplaced answer && answer.replaced();
+        return execute(id, command, by == null ? ByteBuffer.allocate(0) : by.batches())
+                .replaced();
     }
 
     /**
@@ -174,14 +175,10 @@ public record StoredBatches(
         execute(id, mark, ByteBuffer.allocate(0));
     }
 
-    private CommandResult execute(PartitionId id, ShardCommand command, ByteBuffer batches) {
-        String resource = "partition/" + id;
+    private <R extends CommandResult> R execute(PartitionId id, ShardCommand<R> command, ByteBuffer batches) {
         CommandResult result =
-                Executed.await(proposer.propose(command, batches, Executed.TIMEOUT), shard, "taking records out");
-        if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault(resource).asException();
-        }
-        return result;
+                Executed.await(proposer.propose(command, batches, Executed.TIMEOUT), shard, "the removal of records");
+        return new CommandOutcome<R>(result).orThrow("partition/" + id);
     }
 
     private interface Reading<T> {

@@ -8,27 +8,17 @@ import java.util.List;
  *
  * @param timeMicros shard time T
  */
-public record EntryHeader(long timeMicros, List<AppendPart> parts, List<ShardCommand> commands) {
+public record EntryHeader(long timeMicros, List<AppendPart> parts, List<ShardCommand<?>> commands) {
     public EntryHeader {
         parts = List.copyOf(parts);
         commands = List.copyOf(commands);
     }
 
-    public static int payloadOf(ShardCommand command) {
-        if (command instanceof ShardCommand.ReplaceBatches replace) {
-            return replace.length();
-        }
-        if (command instanceof ShardCommand.PutMembers put) {
-            return put.length();
-        }
-        return command instanceof ShardCommand.FillLog ? ShardCommand.FillLog.PAYLOAD_BYTES : 0;
-    }
-
     /** Returns how many bytes of the payload belong to commands. */
     public int payloadOfCommands() {
         int bytes = 0;
-        for (ShardCommand command : commands) {
-            bytes += payloadOf(command);
+        for (ShardCommand<?> command : commands) {
+            bytes += command.payloadBytes();
         }
         return bytes;
     }

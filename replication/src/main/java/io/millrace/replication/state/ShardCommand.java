@@ -1,26 +1,59 @@
 package io.millrace.replication.state;
 
-import io.millrace.replication.state.apply.BatchReplacement;
 import io.millrace.replication.state.expiry.ProducerExpiry;
 import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueResult;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of a shard's state, contained in an entry beside appends. Every command is a total function: it answers a
- * {@link CommandResult} and never throws. It is idempotent: it may be sent twice.
+ * A change of a shard's state, contained in an entry beside appends. Every command is a total function: it returns its
+ * result or a {@link CommandResult.Refused}, and never throws. It is idempotent: it may be sent twice. The package
+ * {@code command} defines how each command is encoded, applied and forwarded.
+ *
+ * @param <R> the result of the command
  */
-public sealed interface ShardCommand {
+public sealed interface ShardCommand<R extends CommandResult> {
+    /** Returns how many bytes of the entry's payload belong to this command. */
+    default int payloadBytes() {
+        return 0;
+    }
 
-    /**
-     * Creates partitions. One that exists (by topic id and number) keeps its handle and state. Answers
-     * {@link CommandResult.PartitionsCreated}.
-     */
-    record CreatePartitions(List<NewPartition> partitions) implements ShardCommand {
+    /** Returns an estimate of the command's size in the entry's header, beyond the size of a small command. */
+    default int extraHeaderBytes() {
+        return 0;
+    }
+
+    /** A command that may change one position. Atomic writes that commit the position wait until it is applied. */
+    interface ChangesPosition {
+        int partition();
+
+        UUID group();
+    }
+
+    /** As {@link ChangesPosition}, for any position of a group. */
+    interface ChangesGroupPositions {
+        UUID group();
+    }
+
+    /** Creates partitions. One that exists (by topic id and number) keeps its handle and state. */
+    record CreatePartitions(List<NewPartition> partitions) implements ShardCommand<PartitionsCreated> {
         public CreatePartitions {
             partitions = List.copyOf(partitions);
+        }
+
+        @Override
+        public int extraHeaderBytes() {
+            return partitions.size() * 40;
+        }
+    }
+
+    /** The handles of new and existing partitions, in the order of the request. {@code created}: how many are new. */
+    record PartitionsCreated(List<Integer> handles, int created) implements CommandResult {
+        public PartitionsCreated {
+            handles = List.copyOf(handles);
         }
     }
 
@@ -34,13 +67,12 @@ public sealed interface ShardCommand {
 
     /**
      * Deletes rows of a topic's partitions; their bytes are dead. The command is sent again until no row is left. Until
-     * then, the remaining state is consistent: a partition without its oldest extents begins after them. Answers
-     * {@link CommandResult.PartitionsDropped}.
+     * then, the remaining state is consistent: a partition without its oldest extents begins after them.
      *
      * @param maxRows maximum number of rows that one apply deletes, so that it stays short; the few rows of leader
      *     epochs do not count. 0: no limit
      */
-    record DropPartitions(UUID topic, int maxRows) implements ShardCommand {
+    record DropPartitions(UUID topic, int maxRows) implements ShardCommand<PartitionsDropped> {
         /** One apply of this size takes some tens of milliseconds. */
         public static final int ROWS_AT_ONCE = 10_000;
 
@@ -50,29 +82,32 @@ public sealed interface ShardCommand {
     }
 
     /**
+     * How many partitions and live bytes were dropped. {@code more}: rows are left, so the command must be sent again.
+     */
+    record PartitionsDropped(int partitions, long bytes, boolean more) implements CommandResult {}
+
+    /**
      * Raises the log start of a partition: records below it are permanently deleted. The log start never falls; a lower
-     * offset changes nothing. The proposer ensures that one apply does not drop too many extents. Answers
-     * {@link CommandResult.PartitionTrimmed}.
+     * offset changes nothing. The proposer ensures that one apply does not drop too many extents.
      */
-    record TrimPartition(PartitionId partition, long logStart) implements ShardCommand {}
+    record TrimPartition(PartitionId partition, long logStart) implements ShardCommand<PartitionTrimmed> {}
 
-    /**
-     * Creates a group. If one with that name exists, the answer contains its id. Answers
-     * {@link CommandResult.GroupCreated}.
-     */
-    record CreateGroup(String name, UUID group) implements ShardCommand {}
+    /** The new log start of the partition, and the totals of the extents that were dropped. */
+    record PartitionTrimmed(long logStart, long records, long bytes) implements CommandResult {}
 
-    /**
-     * Closes a group to new members. Its state in this shard and others is deleted next. Answers
-     * {@link CommandResult.GroupChanged}.
-     */
-    record RetireGroup(UUID group) implements ShardCommand {}
+    /** Creates a group. If one with that name exists, the answer contains its id. */
+    record CreateGroup(String name, UUID group) implements ShardCommand<GroupCreated> {}
 
-    /**
-     * Stores where a group begins to read topics. An earlier subscription to the same topic is kept. Answers
-     * {@link CommandResult.GroupChanged}.
-     */
-    record Subscribe(UUID group, List<Subscription> subscriptions) implements ShardCommand {
+    /** The group with the requested name; {@code created}: it is new. */
+    record GroupCreated(Group group, boolean created) implements CommandResult {}
+
+    /** Closes a group to new members. Its state in this shard and others is deleted next. */
+    record RetireGroup(UUID group) implements ShardCommand<GroupChanged> {}
+
+    record GroupChanged() implements CommandResult {}
+
+    /** Stores where a group begins to read topics. An earlier subscription to the same topic is kept. */
+    record Subscribe(UUID group, List<Subscription> subscriptions) implements ShardCommand<GroupChanged> {
         public Subscribe {
             subscriptions = List.copyOf(subscriptions);
         }
@@ -80,14 +115,21 @@ public sealed interface ShardCommand {
 
     /**
      * Assigns partitions of a group to owners. Each partition is decided separately: an epoch never falls, and has one
-     * owner, who may release the partition. Answers {@link CommandResult.OwnersSet}.
+     * owner, who may release the partition.
      *
      * @param gone partitions of deleted topics, whose owners are deleted
      */
-    record SetOwners(UUID group, List<NewOwner> owners, List<PartitionId> gone) implements ShardCommand {
+    record SetOwners(UUID group, List<NewOwner> owners, List<PartitionId> gone) implements ShardCommand<OwnersSet> {
         public SetOwners {
             owners = List.copyOf(owners);
             gone = List.copyOf(gone);
+        }
+    }
+
+    /** The current owners of the requested partitions, without those partitions that the command deleted. */
+    record OwnersSet(List<Ownership> standing) implements CommandResult {
+        public OwnersSet {
+            standing = List.copyOf(standing);
         }
     }
 
@@ -96,17 +138,16 @@ public sealed interface ShardCommand {
             PartitionId partition, long epoch, @Nullable UUID owner) {}
 
     /**
-     * Assigns an instance name to a member, or releases it. Answers {@link CommandResult.GroupChanged}.
+     * Assigns an instance name to a member, or releases it.
      *
      * @param member null: the name is released; {@code sessionMillis} is then 0
      */
-    record NameInstance(UUID group, String name, @Nullable UUID member, long sessionMillis) implements ShardCommand {}
+    record NameInstance(UUID group, String name, @Nullable UUID member, long sessionMillis)
+            implements ShardCommand<GroupChanged> {}
 
-    /**
-     * Pauses partitions of a group, so that they have no owner, or resumes them. Answers
-     * {@link CommandResult.GroupChanged}.
-     */
-    record PausePartitions(UUID group, List<PartitionId> partitions, boolean paused) implements ShardCommand {
+    /** Pauses partitions of a group, so that they have no owner, or resumes them. */
+    record PausePartitions(UUID group, List<PartitionId> partitions, boolean paused)
+            implements ShardCommand<GroupChanged> {
         public PausePartitions {
             partitions = List.copyOf(partitions);
         }
@@ -114,25 +155,43 @@ public sealed interface ShardCommand {
 
     /**
      * Replaces the members of a group of Kafka's classic protocol. The entry's payload contains them. Refused while the
-     * group has members of the native protocol. Answers {@link CommandResult.GroupChanged}.
+     * group has members of the native protocol.
      *
      * @param generation never falls
      * @param count number of members
      * @param length of the payload in bytes
      */
-    record PutMembers(UUID group, int generation, int count, int length) implements ShardCommand {}
+    record PutMembers(UUID group, int generation, int count, int length) implements ShardCommand<GroupChanged> {
+        @Override
+        public int payloadBytes() {
+            return length;
+        }
+    }
 
     /**
-     * Sets positions of a group, also to lower offsets, and creates missing ones. All are set, or none. Answers
-     * {@link CommandResult.PositionsStored}.
+     * Sets positions of a group, also to lower offsets, and creates missing ones. All are set, or none.
      *
      * @param generation becomes the owner epoch of the positions. A position with a higher one refuses the command
      */
-    record StorePositions(UUID group, long generation, List<StoredPosition> positions) implements ShardCommand {
+    record StorePositions(UUID group, long generation, List<StoredPosition> positions)
+            implements ShardCommand<PositionsStored>, ChangesGroupPositions {
+        /** Estimated size of a position without its metadata. */
+        public static final int POSITION_BYTES = 50;
+
         public StorePositions {
             positions = List.copyOf(positions);
         }
+
+        @Override
+        public int extraHeaderBytes() {
+            return positions.stream()
+                    .mapToInt(one -> POSITION_BYTES + one.metadata().length() * 3)
+                    .sum();
+        }
     }
+
+    /** Positions were set or deleted. */
+    record PositionsStored() implements CommandResult {}
 
     /**
      * A position to be stored.
@@ -143,31 +202,45 @@ public sealed interface ShardCommand {
      */
     record StoredPosition(PartitionId partition, long position, int leaderEpoch, String metadata) {}
 
-    /** Deletes positions of a group. Answers {@link CommandResult.PositionsStored}. */
-    record DropPositions(UUID group, List<PartitionId> partitions) implements ShardCommand {
+    /** Deletes positions of a group. */
+    record DropPositions(UUID group, List<PartitionId> partitions)
+            implements ShardCommand<PositionsStored>, ChangesGroupPositions {
         public DropPositions {
             partitions = List.copyOf(partitions);
         }
     }
 
-    /** Deletes a group's rows and all its positions in this shard. Answers {@link CommandResult.GroupDropped}. */
-    record DropGroup(UUID group) implements ShardCommand {}
+    /** Deletes a group's rows and all its positions in this shard. */
+    record DropGroup(UUID group) implements ShardCommand<GroupDropped>, ChangesGroupPositions {}
+
+    record GroupDropped(boolean existed, int positions) implements CommandResult {}
+
+    /** Creates the first position of a group on a partition; an existing one is kept. */
+    record InitPosition(int partition, UUID group, long position)
+            implements ShardCommand<PositionInitialised>, ChangesPosition {}
+
+    /** The current position; {@code created}: it is new. */
+    record PositionInitialised(Position position, boolean created) implements CommandResult {}
 
     /**
-     * Creates the first position of a group on a partition; an existing one is kept. Answers
-     * {@link CommandResult.PositionInitialised}.
-     */
-    record InitPosition(int partition, UUID group, long position) implements ShardCommand {}
-
-    /**
-     * Claims a position for a member. Answers {@link CommandResult.PositionClaimed}.
+     * Claims a position for a member.
      *
      * @param ownerEpoch 0: the current epoch + 1
      */
-    record ClaimPosition(int partition, UUID group, UUID member, long ownerEpoch) implements ShardCommand {}
+    record ClaimPosition(int partition, UUID group, UUID member, long ownerEpoch)
+            implements ShardCommand<PositionClaimed>, ChangesPosition {}
 
     /**
-     * Moves a position forward on behalf of its owner. Answers {@link CommandResult.PositionCommitted}.
+     * The member now owns the position.
+     *
+     * @param lostFrom start of the range, up to {@code lostTo}, that retention deleted before the group read it; equal:
+     *     none
+     */
+    record PositionClaimed(long ownerEpoch, long position, long logStart, long logEnd, long lostFrom, long lostTo)
+            implements CommandResult {}
+
+    /**
+     * Moves a position forward on behalf of its owner.
      *
      * @param leaderEpoch of the last record before the position; -1: not known
      * @param metadata at most {@link Position#MAX_METADATA_BYTES} in UTF-8
@@ -182,62 +255,83 @@ public sealed interface ShardCommand {
             int leaderEpoch,
             String metadata,
             boolean checked)
-            implements ShardCommand {
+            implements ShardCommand<PositionCommitted>, ChangesPosition {
         public CommitPosition(
                 int partition, UUID group, long ownerEpoch, long position, int leaderEpoch, String metadata) {
             this(partition, group, ownerEpoch, position, leaderEpoch, metadata, false);
         }
+
+        @Override
+        public int extraHeaderBytes() {
+            return metadata.length() * 3;
+        }
     }
 
+    record PositionCommitted(long position, long committedAtMicros) implements CommandResult {}
+
     /**
-     * Resets a position, forward or back, and revokes its owner. Answers {@link CommandResult.PositionSet}.
+     * Resets a position, forward or back, and revokes its owner.
      *
      * @param ownerEpoch higher than the current one; 0: the current one + 1
      */
-    record SetPosition(int partition, UUID group, long ownerEpoch, long position) implements ShardCommand {}
+    record SetPosition(int partition, UUID group, long ownerEpoch, long position)
+            implements ShardCommand<PositionSet>, ChangesPosition {}
+
+    record PositionSet(long ownerEpoch, long position) implements CommandResult {}
 
     /**
      * Discards the state of producers whose last batch is older than a shard time. The command names the producers, so
-     * that an apply checks no others: see {@link ProducerExpiry}. Answers {@link CommandResult.ProducersExpired}.
+     * that an apply checks no others: see {@link ProducerExpiry}.
      */
-    record ExpireProducers(long beforeMicros, List<ProducerKey> producers) implements ShardCommand {
+    record ExpireProducers(long beforeMicros, List<ProducerKey> producers) implements ShardCommand<ProducersExpired> {
         public ExpireProducers {
             producers = List.copyOf(producers);
         }
     }
 
+    /** How many producers were discarded; the others had written since, or did not exist any more. */
+    record ProducersExpired(int producers) implements CommandResult {}
+
     /** The key of a producer's state on a partition, given by its handle. */
     record ProducerKey(int partition, long producerId) {}
 
     /**
-     * Changes the state of a work queue on a partition. Answers {@link CommandResult.QueueChanged}.
+     * Changes the state of a work queue on a partition.
      *
      * @param number {@link #ALL}: all partitions of the topic in this shard; the answer is that of the last one
      */
-    record OnQueue(UUID topic, int number, UUID queue, QueueChange change) implements ShardCommand {
+    record OnQueue(UUID topic, int number, UUID queue, QueueChange change) implements ShardCommand<QueueChanged> {
         public static final int ALL = -1;
 
         public OnQueue(PartitionId partition, UUID queue, QueueChange change) {
             this(partition.topic(), partition.number(), queue, change);
         }
+
+        @Override
+        public int extraHeaderBytes() {
+            return change.sizeInBytes();
+        }
     }
+
+    record QueueChanged(QueueResult result) implements CommandResult {}
 
     /**
      * Makes every replica record the contents of its partitions at this entry. So replicas can be compared however fast
-     * the shard is written. Changes no row. Answers {@link CommandResult.SumsTaken}.
+     * the shard is written. Changes no row.
      *
      * @param id chosen by the caller, who requests the sums from the replicas by it
      */
-    record TakeSums(UUID id) implements ShardCommand {}
+    record TakeSums(UUID id) implements ShardCommand<SumsTaken> {}
+
+    record SumsTaken() implements CommandResult {}
 
     /**
      * Replaces all stored batches of a partition between two offsets by one run of batches, or by nothing. So records
-     * are removed on all replicas alike. The entry's payload contains the batches, after those of its parts. Answers
-     * {@link CommandResult.BatchesReplaced}.
+     * are removed on all replicas alike. The entry's payload contains the batches, after those of its parts.
      *
      * @param from base offset of the first extent that is replaced
      * @param to last offset of the last extent that is replaced
-     * @param seen {@link BatchReplacement#digest} of the extents; if it has changed, nothing is replaced
+     * @param seen digest of the extents; if it has changed, nothing is replaced
      * @param baseOffset of the new batches; it and {@code lastOffset} are within the extents that are replaced
      * @param length of the new batches in bytes; 0: there are none
      */
@@ -251,7 +345,7 @@ public sealed interface ShardCommand {
             int length,
             int batches,
             int records)
-            implements ShardCommand {
+            implements ShardCommand<BatchesReplaced> {
         /** Creates a command that removes the batches without a replacement. */
         public static ReplaceBatches byNothing(int partition, long from, long to, long seen) {
             return new ReplaceBatches(partition, from, to, seen, 0, 0, 0, 0, 0);
@@ -268,39 +362,68 @@ public sealed interface ShardCommand {
                             && baseOffset <= lastOffset
                             && lastOffset <= to;
         }
+
+        @Override
+        public int payloadBytes() {
+            return length;
+        }
     }
 
     /**
-     * Records that a compaction has covered a partition. Answers {@link CommandResult.CompactionMarked}.
+     * Whether stored batches were replaced.
+     *
+     * @param replaced false: nothing was changed, because the extents had changed since the leader read them
+     */
+    record BatchesReplaced(boolean replaced) implements CommandResult {}
+
+    /**
+     * Records that a compaction has covered a partition.
      *
      * @param to first offset that it has not covered
      * @param bytes stored below {@code to}
      * @param tombstonesBelow tombstones below this offset wait for their removal; 0: there are none
      */
-    record MarkCompacted(int partition, long to, long bytes, long tombstonesBelow) implements ShardCommand {}
+    record MarkCompacted(int partition, long to, long bytes, long tombstonesBelow)
+            implements ShardCommand<CompactionMarked> {}
+
+    record CompactionMarked() implements CommandResult {}
 
     /**
      * Orders every replica to remove from its disk all bytes that are dead at this entry. Each replica does so in its
-     * own time. Changes no row that replicas share. Answers {@link CommandResult.ErasureOrdered}.
+     * own time. Changes no row that replicas share.
      */
-    record OrderErasure() implements ShardCommand {}
+    record OrderErasure() implements ShardCommand<ErasureOrdered> {}
+
+    /** @param raftIndex of the order: a replica that has completed this order or a later one stores no erased bytes */
+    record ErasureOrdered(long raftIndex) implements CommandResult {}
 
     /**
      * Fills space in the log and has no other effect. So the current segment files and the current part of the Raft log
-     * are completed, and can be deleted. It has {@link #PAYLOAD_BYTES} of payload. Answers
-     * {@link CommandResult.LogFilled}.
+     * are completed, and can be deleted. It has {@link #PAYLOAD_BYTES} of payload.
      *
      * @param headerBytes size of the command in the Raft log
      */
-    record FillLog(int headerBytes) implements ShardCommand {
+    record FillLog(int headerBytes) implements ShardCommand<LogFilled> {
         static final int PAYLOAD_BYTES = 1;
 
         /** Close to the maximum size of an entry. */
-        public static final int MOST = 96 << 10;
+        public static final int MAX_HEADER_BYTES = 96 << 10;
 
         /** Returns the payload of the command. */
         public static ByteBuffer payload() {
             return ByteBuffer.allocate(PAYLOAD_BYTES);
         }
+
+        @Override
+        public int extraHeaderBytes() {
+            return headerBytes;
+        }
+
+        @Override
+        public int payloadBytes() {
+            return PAYLOAD_BYTES;
+        }
     }
+
+    record LogFilled() implements CommandResult {}
 }

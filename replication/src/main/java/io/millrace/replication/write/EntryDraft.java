@@ -40,7 +40,7 @@ public final class EntryDraft {
      * A command of the entry. {@code request}: receives the result; null: the command was checked before, and no caller
      * needs its result.
      */
-    private record Asked(ShardCommand command, @Nullable Command request) {}
+    private record Asked(ShardCommand<?> command, @Nullable Command request) {}
 
     /** A request that writes nothing. Its answer is valid once everything before it is applied. */
     private record Rider(WriteRequest request, Runnable answer) {}
@@ -106,7 +106,7 @@ public final class EntryDraft {
         payloadBytes += one.bytes();
     }
 
-    void add(Joint request, List<Fresh> fresh, List<AppendPart> parts, List<ShardCommand> checked) {
+    void add(Joint request, List<Fresh> fresh, List<AppendPart> parts, List<ShardCommand<?>> checked) {
         arrived.add(request);
         joints.add(request);
         checked.forEach(command -> commands.add(new Asked(command, null)));
@@ -166,7 +166,7 @@ public final class EntryDraft {
                 facts.clear();
             }
         }
-        List<ShardCommand> asked = new ArrayList<>(commands.size());
+        List<ShardCommand<?>> asked = new ArrayList<>(commands.size());
         for (Asked each : commands) {
             asked.add(each.command());
             if (each.request() != null && each.request().payload().hasRemaining()) {

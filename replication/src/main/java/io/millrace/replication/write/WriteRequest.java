@@ -17,9 +17,6 @@ public sealed interface WriteRequest {
     /** Size of a command in the queue: an estimate of its share of an entry's header. */
     int COMMAND_BYTES = 256;
 
-    /** Estimated size of a stored position without its metadata. */
-    int POSITION_BYTES = 50;
-
     /** Estimated share of a batch in an entry's header. Its size in the queue is larger. */
     int PART_BYTES = 88;
 
@@ -117,7 +114,7 @@ public sealed interface WriteRequest {
      * @param payload batches of the command, from position to limit; empty: none
      */
     record Command(
-            ShardCommand command,
+            ShardCommand<?> command,
             ByteBuffer payload,
             String resource,
             long deadlineNanos,
@@ -131,22 +128,7 @@ public sealed interface WriteRequest {
 
         @Override
         public int headerBytes() {
-            int text = command instanceof ShardCommand.CommitPosition commit
-                    ? commit.metadata().length() * 3
-                    : 0;
-            int many = command instanceof ShardCommand.CreatePartitions create
-                    ? create.partitions().size() * 40
-                    : 0;
-            int filling = command instanceof ShardCommand.FillLog fill ? fill.headerBytes() : 0;
-            int queue = command instanceof ShardCommand.OnQueue change
-                    ? change.change().sizeInBytes()
-                    : 0;
-            int stored = command instanceof ShardCommand.StorePositions store
-                    ? store.positions().stream()
-                            .mapToInt(one -> POSITION_BYTES + one.metadata().length() * 3)
-                            .sum()
-                    : 0;
-            return COMMAND_BYTES + text + many + filling + queue + stored;
+            return COMMAND_BYTES + command.extraHeaderBytes();
         }
 
         @Override

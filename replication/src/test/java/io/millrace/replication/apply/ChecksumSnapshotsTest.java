@@ -8,7 +8,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.replication.PartitionSums;
 import io.millrace.replication.ShardRig;
 import io.millrace.replication.TestBatches;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.ShardCommand;
 import java.nio.file.Path;
@@ -33,7 +32,7 @@ class ChecksumSnapshotsTest {
             rig.appended(P0, TestBatches.plain("a", "b"));
             CompletableFuture<PartitionSums> early = rig.shard.sums(id(1));
             assertThat(early).isNotDone();
-            assertThat(rig.execute(new ShardCommand.TakeSums(id(1)))).isEqualTo(new CommandResult.SumsTaken());
+            assertThat(rig.execute(new ShardCommand.TakeSums(id(1)))).isEqualTo(new ShardCommand.SumsTaken());
             rig.appended(P0, TestBatches.plain("c"));
 
             PartitionSums taken = ShardRig.get(early);

@@ -115,7 +115,7 @@ class ShardTest {
 
             assertThat(rig.execute(new ShardCommand.DropPartitions(TOPIC)))
                     .isInstanceOfSatisfying(
-                            CommandResult.PartitionsDropped.class,
+                            ShardCommand.PartitionsDropped.class,
                             dropped -> assertThat(dropped.partitions()).isEqualTo(2));
             assertThat(rig.shard.partitions()).hasSize(1);
             assertThat(rig.values(other)).containsExactly("c");
@@ -132,7 +132,7 @@ class ShardTest {
             }
             assertThat(rig.execute(new ShardCommand.DropPartitions(TOPIC, 1)))
                     .isInstanceOfSatisfying(
-                            CommandResult.PartitionsDropped.class,
+                            ShardCommand.PartitionsDropped.class,
                             dropped -> assertThat(dropped.more()).isTrue());
             assertThat(Objects.requireNonNull(rig.shard.partition(P0)).logStart())
                     .isEqualTo(1);
@@ -146,7 +146,7 @@ class ShardTest {
 
             assertThat(rig.execute(new ShardCommand.DropPartitions(TOPIC, 5)))
                     .isInstanceOfSatisfying(
-                            CommandResult.PartitionsDropped.class,
+                            ShardCommand.PartitionsDropped.class,
                             dropped -> assertThat(dropped.more()).isTrue());
             assertThat(rig.shard.partition(P0)).isNull();
             assertThat(Objects.requireNonNull(rig.shard.partition(P1)).logStart())
@@ -187,14 +187,14 @@ class ShardTest {
             rig.appended(P0, TestBatches.plain("a", "b"));
             int handle = rig.shard.partitions().get(0).handle();
             assertThat(rig.execute(new ShardCommand.CreateGroup("g", group)))
-                    .isInstanceOf(CommandResult.GroupCreated.class);
+                    .isInstanceOf(ShardCommand.GroupCreated.class);
             assertThat(rig.execute(new ShardCommand.ClaimPosition(handle, group, member, 0)))
                     .isInstanceOfSatisfying(
                             CommandResult.Refused.class,
                             refused -> assertThat(refused.code()).isEqualTo(ErrorCode.POSITION_NOT_READY));
             rig.execute(new ShardCommand.InitPosition(handle, group, 0));
             assertThat(rig.execute(new ShardCommand.ClaimPosition(handle, group, member, 0)))
-                    .isEqualTo(new CommandResult.PositionClaimed(1, 0, 0, 2, 0, 0));
+                    .isEqualTo(new ShardCommand.PositionClaimed(1, 0, 0, 2, 0, 0));
             rig.execute(new ShardCommand.CommitPosition(handle, group, 1, 2, 1, "note"));
 
             Position position = Objects.requireNonNull(rig.shard.groups().position(P0, group));

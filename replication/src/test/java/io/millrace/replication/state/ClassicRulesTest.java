@@ -32,7 +32,7 @@ class ClassicRulesTest {
         execute(new ShardCommand.CreateGroup("g", GROUP));
     }
 
-    private CommandResult execute(ShardCommand command) {
+    private CommandResult execute(ShardCommand<?> command) {
         return Histories.execute(rows, ++index, command);
     }
 
@@ -57,8 +57,8 @@ class ClassicRulesTest {
 
     @Test
     void positionsMayFallAndBeginWithoutARow() {
-        assertThat(store(4, at(FIRST, 9), at(SECOND, 1))).isEqualTo(new CommandResult.PositionsStored());
-        assertThat(store(4, at(FIRST, 2))).isEqualTo(new CommandResult.PositionsStored());
+        assertThat(store(4, at(FIRST, 9), at(SECOND, 1))).isEqualTo(new ShardCommand.PositionsStored());
+        assertThat(store(4, at(FIRST, 2))).isEqualTo(new ShardCommand.PositionsStored());
         assertThat(position(0)).isEqualTo(new Position(2, 4, null, 3, "é", index, Position.Origin.COMMITTED));
         assertThat(PositionRow.partitionsOf(rows, GROUP)).hasSize(2);
         execute(new ShardCommand.DropPositions(GROUP, List.of(FIRST)));
@@ -80,11 +80,11 @@ class ClassicRulesTest {
     @Test
     void aNegativePositionDeletesThePosition() {
         store(4, at(FIRST, 9));
-        assertThat(store(4, at(FIRST, -1), at(SECOND, 1))).isEqualTo(new CommandResult.PositionsStored());
+        assertThat(store(4, at(FIRST, -1), at(SECOND, 1))).isEqualTo(new ShardCommand.PositionsStored());
         assertThat(PositionRow.get(rows, Histories.get(rows, 0).handle(), GROUP))
                 .isNull();
         assertThat(PositionRow.partitionsOf(rows, GROUP)).hasSize(1);
-        assertThat(store(4, at(FIRST, -2))).as("without a row").isEqualTo(new CommandResult.PositionsStored());
+        assertThat(store(4, at(FIRST, -2))).as("without a row").isEqualTo(new ShardCommand.PositionsStored());
     }
 
     @Test
@@ -100,17 +100,17 @@ class ClassicRulesTest {
 
     @Test
     void aGroupHasMembersOfOneProtocol() {
-        ShardCommand owner =
+        ShardCommand<?> owner =
                 new ShardCommand.SetOwners(GROUP, List.of(new ShardCommand.NewOwner(FIRST, 1, ANN)), List.of());
         execute(owner);
         assertRefused(execute(new ShardCommand.PutMembers(GROUP, 2, 1, 5)), ErrorCode.GROUP_HAS_MEMBERS);
         execute(new ShardCommand.SetOwners(GROUP, List.of(new ShardCommand.NewOwner(FIRST, 1, null)), List.of()));
-        assertThat(execute(new ShardCommand.PutMembers(GROUP, 2, 1, 5))).isEqualTo(new CommandResult.GroupChanged());
+        assertThat(execute(new ShardCommand.PutMembers(GROUP, 2, 1, 5))).isEqualTo(new ShardCommand.GroupChanged());
         assertThat(Objects.requireNonNull(GroupRow.get(rows, GROUP)).kind()).isEqualTo(Group.Kind.CLASSIC);
         assertRefused(execute(owner), ErrorCode.GROUP_HAS_MEMBERS);
         assertRefused(execute(new ShardCommand.PutMembers(GROUP, 1, 1, 5)), ErrorCode.FENCED);
         execute(new ShardCommand.PutMembers(GROUP, 3, 0, 0));
-        assertThat(execute(owner)).isInstanceOf(CommandResult.OwnersSet.class);
+        assertThat(execute(owner)).isInstanceOf(ShardCommand.OwnersSet.class);
         assertThat(Objects.requireNonNull(GroupRow.get(rows, GROUP)).kind()).isEqualTo(Group.Kind.MILLRACE);
         execute(new ShardCommand.DropGroup(GROUP));
         assertThat(MembersRow.get(rows, GROUP)).isNull();

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import io.millrace.replication.state.codec.CommandCodec;
 import io.millrace.replication.state.codec.FactsCodec;
 import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.replication.state.queue.ParkedKey;
@@ -166,7 +166,7 @@ class FormatsTest {
                                                     Kind.RETRY, 5, 6, 2, 9, "é", new RecordFacts(-2L, 0, 0))),
                                     20),
                             new QueueChange.Redrive(List.of(5L), true))
-                    .map(change -> (ShardCommand) new ShardCommand.OnQueue(Histories.partition(3), MEMBER, change))
+                    .<ShardCommand<?>>map(change -> new ShardCommand.OnQueue(Histories.partition(3), MEMBER, change))
                     .toList());
 
     /** What was added since: limits, and what people order. */
@@ -199,7 +199,7 @@ class FormatsTest {
                             new QueueChange.Park(-2, new ParkedKey(ByteString.copyFromUtf8("é"), "why", 0)),
                             new QueueChange.Park(-2, null),
                             new QueueChange.Postpone(new QueueChange.Delayed(9, 80, RecordFacts.NONE), 77, true))
-                    .map(change -> (ShardCommand) new ShardCommand.OnQueue(Histories.partition(3), MEMBER, change))
+                    .<ShardCommand<?>>map(change -> new ShardCommand.OnQueue(Histories.partition(3), MEMBER, change))
                     .toList());
 
     private static final long HIGH = 0x0102_0304_0506_0708L;
@@ -221,7 +221,7 @@ class FormatsTest {
                     .map(FormatsTest::asItWas)
                     .toList());
 
-    private static ShardCommand asItWas(ShardCommand command) {
+    private static ShardCommand<?> asItWas(ShardCommand<?> command) {
         if (command instanceof ShardCommand.ExpireProducers expire) {
             return new ShardCommand.ExpireProducers(expire.beforeMicros(), List.of());
         }
@@ -398,7 +398,7 @@ class FormatsTest {
                 .build();
         io.millrace.internal.v1.ShardCommand empty = io.millrace.internal.v1.ShardCommand.getDefaultInstance();
         var settled = known.toBuilder();
-        settled.addCommands(CommandCodec.encode(new ShardCommand.OnQueue(
+        settled.addCommands(CommandTypes.encode(new ShardCommand.OnQueue(
                 new UUID(1, 1),
                 0,
                 new UUID(2, 2),

@@ -65,7 +65,7 @@ public final class Histories {
         return Applier.apply(new EntryContext(term, raftIndex), header, payload, bytes, rows);
     }
 
-    public static CommandResult execute(Rows rows, long raftIndex, ShardCommand command) {
+    public static CommandResult execute(Rows rows, long raftIndex, ShardCommand<?> command) {
         return apply(rows, 1, raftIndex, new EntryHeader(raftIndex, List.of(), List.of(command)))
                 .results()
                 .get(0);

@@ -32,7 +32,7 @@ class OwnerRulesTest {
         execute(new ShardCommand.CreateGroup("g", GROUP));
     }
 
-    private CommandResult execute(ShardCommand command) {
+    private CommandResult execute(ShardCommand<?> command) {
         return Histories.execute(rows, ++index, command);
     }
 
@@ -41,7 +41,7 @@ class OwnerRulesTest {
     }
 
     private static CommandResult stands(long epoch, @Nullable UUID owner, boolean paused) {
-        return new CommandResult.OwnersSet(List.of(new Ownership(PARTITION, epoch, owner, paused)));
+        return new ShardCommand.OwnersSet(List.of(new Ownership(PARTITION, epoch, owner, paused)));
     }
 
     @Test
@@ -83,7 +83,7 @@ class OwnerRulesTest {
         own(1, ANN);
         execute(new ShardCommand.Subscribe(
                 GROUP, List.of(new Subscription("t", null, 0, Subscription.Start.AT_START, 0))));
-        assertThat(execute(new ShardCommand.RetireGroup(GROUP))).isEqualTo(new CommandResult.GroupChanged());
+        assertThat(execute(new ShardCommand.RetireGroup(GROUP))).isEqualTo(new ShardCommand.GroupChanged());
         for (CommandResult refused : List.of(
                 own(2, BOB),
                 execute(new ShardCommand.CreateGroup("g", new UUID(8, 8))),
@@ -114,7 +114,7 @@ class OwnerRulesTest {
     void forgetsPartitionsThatAreGone() {
         own(1, ANN);
         assertThat(execute(new ShardCommand.SetOwners(GROUP, List.of(), List.of(PARTITION))))
-                .isEqualTo(new CommandResult.OwnersSet(List.of()));
+                .isEqualTo(new ShardCommand.OwnersSet(List.of()));
         assertThat(OwnershipRow.all(rows, GROUP)).isEmpty();
     }
 

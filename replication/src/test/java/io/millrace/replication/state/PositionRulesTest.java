@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.replication.state.CommandResult.PositionClaimed;
-import io.millrace.replication.state.CommandResult.PositionCommitted;
-import io.millrace.replication.state.CommandResult.PositionSet;
 import io.millrace.replication.state.CommandResult.Refused;
+import io.millrace.replication.state.ShardCommand.PositionClaimed;
+import io.millrace.replication.state.ShardCommand.PositionCommitted;
+import io.millrace.replication.state.ShardCommand.PositionSet;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.storage.Family;
 import io.millrace.storage.index.MemoryRows;
@@ -37,7 +37,7 @@ class PositionRulesTest {
         index = 1;
     }
 
-    private CommandResult execute(ShardCommand command) {
+    private CommandResult execute(ShardCommand<?> command) {
         return Histories.execute(rows, ++index, command);
     }
 
@@ -111,15 +111,15 @@ class PositionRulesTest {
     void dropsAGroupWithItsPositions() {
         execute(new ShardCommand.CreateGroup("g", GROUP));
         assertThat(execute(new ShardCommand.CreateGroup("g", new UUID(5, 5))))
-                .isEqualTo(new CommandResult.GroupCreated(
+                .isEqualTo(new ShardCommand.GroupCreated(
                         new Group(GROUP, "g", Group.Kind.MILLRACE, 0, Group.State.LIVE), false));
         assertRefused(execute(new ShardCommand.CreateGroup("h", GROUP)), ErrorCode.INVALID_REQUEST);
         assertRefused(
                 execute(new ShardCommand.CreateGroup("g".repeat(1 << 16), new UUID(6, 6))),
                 ErrorCode.INVALID_GROUP_NAME);
         execute(new ShardCommand.InitPosition(HANDLE, GROUP, 0));
-        assertThat(execute(new ShardCommand.DropGroup(GROUP))).isEqualTo(new CommandResult.GroupDropped(true, 1));
-        assertThat(execute(new ShardCommand.DropGroup(GROUP))).isEqualTo(new CommandResult.GroupDropped(false, 0));
+        assertThat(execute(new ShardCommand.DropGroup(GROUP))).isEqualTo(new ShardCommand.GroupDropped(true, 1));
+        assertThat(execute(new ShardCommand.DropGroup(GROUP))).isEqualTo(new ShardCommand.GroupDropped(false, 0));
         assertThat(Histories.dump(rows, Family.POSITIONS)).isEmpty();
         assertThat(Histories.dump(rows, Family.COORDINATOR)).isEmpty();
     }

@@ -84,7 +84,7 @@ class RollingChecksumTest {
             if (some.stream().map(AppendPart::partition).distinct().count() == some.size()) {
                 Collections.shuffle(some, new java.util.Random(random.nextLong()));
             }
-            List<ShardCommand> commands = random.nextBoolean()
+            List<ShardCommand<?>> commands = random.nextBoolean()
                     ? List.of()
                     : List.of(new ShardCommand.ExpireProducers(random.nextInt(100), List.of()));
             Histories.apply(rows, 1, index, new EntryHeader(index, some, commands));

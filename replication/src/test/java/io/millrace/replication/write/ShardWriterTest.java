@@ -23,7 +23,6 @@ import io.millrace.replication.local.LocalReplicatedLog;
 import io.millrace.replication.local.LocalReplicatedLog.Hook;
 import io.millrace.replication.local.LocalReplicatedLog.Step;
 import io.millrace.replication.state.AppendPart;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.EntryResult;
 import io.millrace.replication.state.PartitionId;
@@ -65,7 +64,7 @@ class ShardWriterTest {
                     return log[0];
                 },
                 any -> any);
-        CompletableFuture<CommandResult> created = rig.shard.execute(
+        CompletableFuture<?> created = rig.shard.execute(
                 new ShardCommand.CreatePartitions(
                         List.of(new ShardCommand.NewPartition(P0, 0, 0), new ShardCommand.NewPartition(P1, 0, 0))),
                 rig.soon());
@@ -122,14 +121,14 @@ class ShardWriterTest {
         HeldLog[] log = new HeldLog[1];
         try (ShardRig rig = held(config(4 << 20, 2, 1 << 20, 1_000), log, new LocalReplicatedLog<?>[1])) {
             log[0].open();
-            List<ShardCommand> commands = IntStream.range(0, 200)
-                    .<ShardCommand>mapToObj(number -> new ShardCommand.CreatePartitions(
+            List<ShardCommand<?>> commands = IntStream.range(0, 200)
+                    .<ShardCommand<?>>mapToObj(number -> new ShardCommand.CreatePartitions(
                             List.of(new ShardCommand.NewPartition(new PartitionId(new UUID(7, 7), number), 0, 0))))
                     .toList();
 
             assertThat(rig.shard.executeTogether(commands, rig.soon()))
                     .hasSize(200)
-                    .allSatisfy(result -> assertThat(get(result)).isInstanceOf(CommandResult.PartitionsCreated.class));
+                    .allSatisfy(result -> assertThat(get(result)).isInstanceOf(ShardCommand.PartitionsCreated.class));
             assertThat(log[0].proposals())
                     .as("with the entry of the first partitions")
                     .hasSize(2);
@@ -409,7 +408,7 @@ class ShardWriterTest {
             Fault fault = faultOf(rig.shard.execute(new ShardCommand.CreatePartitions(many), rig.soon()));
             assertThat(fault.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
             assertThat(rig.execute(new ShardCommand.CreatePartitions(many.subList(0, 1000))))
-                    .isInstanceOf(CommandResult.PartitionsCreated.class);
+                    .isInstanceOf(ShardCommand.PartitionsCreated.class);
         }
     }
 

@@ -164,14 +164,10 @@ public record Erasures(
     }
 
     private long order(int shard, Topic topic) {
-        CommandResult result = execute(shard, new ShardCommand.OrderErasure(), topic);
-        if (!(result instanceof CommandResult.ErasureOrdered ordered)) {
-            throw new IllegalStateException("an order to erase is answered with " + result);
-        }
-        return ordered.raftIndex();
+        return execute(shard, new ShardCommand.OrderErasure(), topic).raftIndex();
     }
 
-    private CommandResult execute(int shard, ShardCommand command, Topic topic) {
+    private <R extends CommandResult> R execute(int shard, ShardCommand<R> command, Topic topic) {
         return commands.execute(shard, command, topic.resource(), nanos.getAsLong() + CALL.toNanos());
     }
 
@@ -269,7 +265,7 @@ public record Erasures(
                 if (isReplicated && looks % REFILL_AFTER_LOOKS == 0) {
                     for (int i = 0; i < FILLING; i++) {
                         checkGoesOn(topic, listener);
-                        execute(shard, new ShardCommand.FillLog(ShardCommand.FillLog.MOST), topic);
+                        execute(shard, new ShardCommand.FillLog(ShardCommand.FillLog.MAX_HEADER_BYTES), topic);
                     }
                 }
                 execute(shard, new ShardCommand.FillLog(0), topic);

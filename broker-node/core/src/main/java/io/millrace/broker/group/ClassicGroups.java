@@ -17,7 +17,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.shard.Shard;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
@@ -112,12 +111,12 @@ public record ClassicGroups(
             if (!create) {
                 return null;
             }
-            CommandResult result = commands.here(
-                    home.id(),
-                    new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong())),
-                    GroupName.resource(name),
-                    deadlineNanos);
-            group = ((CommandResult.GroupCreated) accepted(result, GroupName.resource(name))).group();
+            group = commands.here(
+                            home.id(),
+                            new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong())),
+                            GroupName.resource(name),
+                            deadlineNanos)
+                    .group();
         }
         if (group.state() != Group.State.LIVE) {
             throw Fault.of(
@@ -146,13 +145,12 @@ public record ClassicGroups(
         refuseNativeMembers(home, group, deadlineNanos);
         int generation = (int) Math.min(Integer.MAX_VALUE, highestEpoch(group.id(), deadlineNanos));
         String resource = GroupName.resource(QualifiedName.ofKey(group.name()));
-        var unused = accepted(
-                Waiting.await(
+        Waiting.await(
                         home.putMembers(group.id(), generation, 0, ByteBuffer.allocate(0), deadlineNanos),
                         resource,
                         deadlineNanos,
-                        nanos),
-                resource);
+                        nanos)
+                .orThrow(resource);
         return new MembersRow.Stored(generation, 0, new byte[0]);
     }
 
@@ -253,9 +251,8 @@ public record ClassicGroups(
         return entries;
     }
 
-    private void execute(Opened group, int shard, ShardCommand command, long deadlineNanos) {
-        String resource = GroupName.resource(group.name());
-        var unused = accepted(commands.execute(shard, command, resource, deadlineNanos), resource);
+    private void execute(Opened group, int shard, ShardCommand<?> command, long deadlineNanos) {
+        commands.execute(shard, command, GroupName.resource(group.name()), deadlineNanos);
     }
 
     /** Deletes positions of a group. */
@@ -300,12 +297,5 @@ public record ClassicGroups(
     /** Returns all shards that may contain positions. */
     public List<Integer> dataShards() {
         return groups.dataShards();
-    }
-
-    private static CommandResult accepted(CommandResult result, String resource) {
-        if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault(resource).asException();
-        }
-        return result;
     }
 }

@@ -17,7 +17,6 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
@@ -194,13 +193,10 @@ public record GroupAdmin(
         return GroupInspector.paused(known).size();
     }
 
-    private void change(HomeGroup known, ShardCommand command, long deadlineNanos) {
+    private void change(HomeGroup known, ShardCommand<?> command, long deadlineNanos) {
         String resource = known.resource();
-        CommandResult result =
-                Waiting.await(known.home().execute(command, deadlineNanos), resource, deadlineNanos, nanos);
-        if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault(resource).asException();
-        }
+        Waiting.await(known.home().execute(command, deadlineNanos), resource, deadlineNanos, nanos)
+                .orThrow(resource);
     }
 
     /**

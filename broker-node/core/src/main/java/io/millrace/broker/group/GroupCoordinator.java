@@ -21,7 +21,6 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.shard.Shard;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.Subscription;
@@ -199,25 +198,15 @@ public final class GroupCoordinator {
         if (known != null && known.state() == Group.State.LIVE) {
             return known;
         }
-        ShardCommand create = new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong()));
-        String resource = GroupName.resource(name);
-        CommandResult result = commands.here(partitions.home(name), create, resource, deadlineNanos);
-        if (result instanceof CommandResult.GroupCreated created) {
-            return created.group();
-        }
-        if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault(resource).asException();
-        }
-        throw new IllegalStateException("not an answer of this command");
+        var create = new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong()));
+        return commands.here(partitions.home(name), create, GroupName.resource(name), deadlineNanos)
+                .group();
     }
 
-    private CommandResult execute(Shard home, ShardCommand command, String name, long deadlineNanos) {
+    private void execute(Shard home, ShardCommand<?> command, String name, long deadlineNanos) {
         String resource = GroupName.resource(name);
-        CommandResult result = Waiting.await(home.execute(command, deadlineNanos), resource, deadlineNanos, nanos);
-        if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault(resource).asException();
-        }
-        return result;
+        Waiting.await(home.execute(command, deadlineNanos), resource, deadlineNanos, nanos)
+                .orThrow(resource);
     }
 
     /**

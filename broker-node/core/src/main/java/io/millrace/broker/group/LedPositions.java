@@ -13,6 +13,7 @@ import io.millrace.error.FaultException;
 import io.millrace.replication.GroupStanding;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Positions of groups in shards that this broker leads. Coordinators at any broker use it to create, read and reset
@@ -106,17 +108,15 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
         if (known != null) {
             return () -> told(place, known);
         }
-        CompletableFuture<CommandResult> made = place.shard()
+        var made = place.shard()
                 .execute(
                         new ShardCommand.InitPosition(place.status().handle(), group, offset(place, order)),
                         deadlineNanos);
-        return () -> {
-            CommandResult result = Waiting.await(made, place.resource(), deadlineNanos, nanos);
-            if (result instanceof CommandResult.PositionInitialised initialised) {
-                return told(place, initialised.position());
-            }
-            throw refusal(result, place);
-        };
+        return () -> told(
+                place,
+                Waiting.await(made, place.resource(), deadlineNanos, nanos)
+                        .orThrow(place.resource())
+                        .position());
     }
 
     private Supplier<PositionStanding> reset(UUID group, PositionOrder order, long deadlineNanos) {
@@ -126,23 +126,21 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
         if (order.kind() == PositionOrder.Kind.PLAN_RESET) {
             return () -> told(place, known, offset, known.offset());
         }
-        CompletableFuture<CommandResult> set = set(place, group, known, offset, deadlineNanos);
+        var set = set(place, group, known, offset, deadlineNanos);
         return () -> {
             Position before = known;
-            CommandResult result = Waiting.await(set, place.resource(), deadlineNanos, nanos);
-            for (int attempts = 1; isOvertaken(result) && attempts < MAX_ATTEMPTS; attempts++) {
+            var result = Waiting.await(set, place.resource(), deadlineNanos, nanos);
+            for (int attempts = 1; isOvertaken(result.refusal()) && attempts < MAX_ATTEMPTS; attempts++) {
                 before = position(place, group);
                 result = Waiting.await(
                         set(place, group, before, offset, deadlineNanos), place.resource(), deadlineNanos, nanos);
             }
-            if (result instanceof CommandResult.PositionSet) {
-                return told(place, position(place, group), offset, before.offset());
-            }
-            throw refusal(result, place);
+            result.orThrow(place.resource());
+            return told(place, position(place, group), offset, before.offset());
         };
     }
 
-    private static CompletableFuture<CommandResult> set(
+    private static CompletableFuture<CommandOutcome<ShardCommand.PositionSet>> set(
             Place place, UUID group, Position known, long offset, long deadlineNanos) {
         return place.shard()
                 .execute(
@@ -151,8 +149,8 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
     }
 
     /** Whether a member claimed the partition in the meantime. */
-    private static boolean isOvertaken(CommandResult result) {
-        return result instanceof CommandResult.Refused refused && refused.code() == ErrorCode.FENCED;
+    private static boolean isOvertaken(CommandResult.@Nullable Refused refused) {
+        return refused != null && refused.code() == ErrorCode.FENCED;
     }
 
     private static Position position(Place place, UUID group) {
@@ -198,12 +196,5 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
 
     private static PositionStanding told(Place place, Position position) {
         return told(place, position, position.offset(), position.offset());
-    }
-
-    private static FaultException refusal(CommandResult result, Place place) {
-        if (result instanceof CommandResult.Refused refused) {
-            return refused.fault(place.resource()).asException();
-        }
-        throw new IllegalStateException("not an answer of this command: " + result);
     }
 }

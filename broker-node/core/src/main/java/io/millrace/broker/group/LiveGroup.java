@@ -11,7 +11,7 @@ import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.replication.shard.Shard;
-import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.Ownership;
 import io.millrace.replication.state.PartitionId;
@@ -215,14 +215,17 @@ final class LiveGroup {
                 .whenComplete((result, failure) -> thread.run(() -> decided(proposal.proposal(), result, failure)));
     }
 
-    private void decided(long proposal, @Nullable CommandResult result, @Nullable Throwable failure) {
-        if (result instanceof CommandResult.OwnersSet set) {
+    private void decided(long proposal, @Nullable CommandOutcome<?> result, @Nullable Throwable failure) {
+        if (result != null && result.result() instanceof ShardCommand.OwnersSet set) {
             on(new GroupEvent.Decided(proposal, set.standing()));
             tellIdle();
             return;
         }
         // A group that is being deleted refuses; the deletion also ends this object.
-        LOG.debug("Owners of group {} are not committed: {}", qualifiedName(), failure == null ? result : failure);
+        LOG.debug(
+                "Owners of group {} are not committed: {}",
+                qualifiedName(),
+                result != null ? result.refusal() : failure);
         on(new GroupEvent.Lost(proposal));
     }
 

@@ -15,6 +15,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
@@ -32,8 +33,6 @@ import java.util.function.Supplier;
  * that part; a thrown fault concerns the whole call.
  */
 public record Positions(Partitions partitions, Groups groups, Fetches fetches, LongSupplier nanos) {
-    private static final CommandResult NOTHING_TO_DO = new CommandResult.GroupChanged();
-
     /** @param ownerEpoch 0: one above the current epoch */
     public record ClaimPart(String topic, int partition, long ownerEpoch) {}
 
@@ -58,7 +57,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
      * Claims partitions. Members claim under the epochs that their coordinator assigned. Other callers claim under the
      * next epochs; for them the group, and positions at {@code start}, are created if there are none.
      */
-    public List<Answer<CommandResult.PositionClaimed>> claim(
+    public List<Answer<ShardCommand.PositionClaimed>> claim(
             Caller caller, String groupName, UUID member, StartPoint start, List<ClaimPart> parts, long deadlineNanos) {
         caller.require(Operation.READ, Resource.group(groupName));
         parts.forEach(part -> caller.requireTopic(Operation.READ, part.topic()));
@@ -66,21 +65,28 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
         UUID group = isMember
                 ? groups.id(caller.qualify(groupName), deadlineNanos)
                 : groups.withoutMembers(caller.qualify(groupName), deadlineNanos);
-        List<Supplier<CommandResult>> initialised = new ArrayList<>();
+        List<Runnable> initialised = new ArrayList<>();
         for (ClaimPart part : parts) {
             if (part.ownerEpoch() == 0) {
-                initialised.add(attempt(deadlineNanos, () -> initialise(caller, group, start, part, deadlineNanos)));
+                Supplier<?> result = attempt(
+                        part.topic(),
+                        part.partition(),
+                        deadlineNanos,
+                        () -> initialise(caller, group, start, part, deadlineNanos));
+                initialised.add(() -> {
+                    var unused = result.get();
+                });
             } else {
                 // The coordinator has created the position.
-                initialised.add(() -> NOTHING_TO_DO);
+                initialised.add(() -> {});
             }
         }
-        List<Supplier<CommandResult>> claimed = new ArrayList<>();
+        List<Supplier<ShardCommand.PositionClaimed>> claimed = new ArrayList<>();
         for (int i = 0; i < parts.size(); i++) {
             ClaimPart part = parts.get(i);
-            Supplier<CommandResult> before = initialised.get(i);
-            claimed.add(attempt(deadlineNanos, () -> {
-                refuse(before.get(), part.topic(), part.partition());
+            Runnable before = initialised.get(i);
+            claimed.add(attempt(part.topic(), part.partition(), deadlineNanos, () -> {
+                before.run();
                 Place place = partitions.place(caller, null, part.topic(), part.partition());
                 return place.shard()
                         .execute(
@@ -89,29 +95,25 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
                                 deadlineNanos);
             }));
         }
-        List<Answer<CommandResult.PositionClaimed>> answers = new ArrayList<>();
+        List<Answer<ShardCommand.PositionClaimed>> answers = new ArrayList<>();
         for (int i = 0; i < parts.size(); i++) {
             ClaimPart part = parts.get(i);
-            answers.add(answer(
-                    caller.qualify(groupName),
-                    claimed.get(i),
-                    part.topic(),
-                    part.partition(),
-                    result -> asReadable(caller, part, (CommandResult.PositionClaimed) result)));
+            Supplier<ShardCommand.PositionClaimed> result = claimed.get(i);
+            answers.add(answer(caller.qualify(groupName), () -> asReadable(caller, part, result.get())));
         }
         return answers;
     }
 
     /** Raises the log start of a claim: expired records are lost to the group, though they may still be stored. */
-    private CommandResult.PositionClaimed asReadable(
-            Caller caller, ClaimPart part, CommandResult.PositionClaimed claimed) {
+    private ShardCommand.PositionClaimed asReadable(
+            Caller caller, ClaimPart part, ShardCommand.PositionClaimed claimed) {
         long start = partitions
                 .place(caller, null, part.topic(), part.partition())
                 .status()
                 .logStart();
         return start <= claimed.logStart()
                 ? claimed
-                : new CommandResult.PositionClaimed(
+                : new ShardCommand.PositionClaimed(
                         claimed.ownerEpoch(),
                         claimed.position(),
                         start,
@@ -120,12 +122,13 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
                         Math.max(claimed.lostTo(), start));
     }
 
-    private CompletableFuture<CommandResult> initialise(
+    private CompletableFuture<CommandOutcome<ShardCommand.PositionInitialised>> initialise(
             Caller caller, UUID group, StartPoint start, ClaimPart part, long deadlineNanos) {
         Place place = partitions.place(caller, null, part.topic(), part.partition());
         Position position = place.shard().groups().position(place.id(), group);
         if (position != null) {
-            return CompletableFuture.completedFuture(new CommandResult.PositionInitialised(position, false));
+            return CompletableFuture.completedFuture(
+                    new CommandOutcome<>(new ShardCommand.PositionInitialised(position, false)));
         }
         long offset = fetches.find(caller, place, start).offset();
         return place.shard()
@@ -133,14 +136,14 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
     }
 
     /** Moves positions forward. Committing the same position again is no error. */
-    public List<Answer<CommandResult.PositionCommitted>> commit(
+    public List<Answer<ShardCommand.PositionCommitted>> commit(
             Caller caller, String groupName, List<CommitPart> parts, long deadlineNanos) {
         caller.require(Operation.READ, Resource.group(groupName));
         parts.forEach(part -> caller.requireTopic(Operation.READ, part.topic()));
         UUID group = groups.id(caller.qualify(groupName), deadlineNanos);
-        List<Supplier<CommandResult>> committed = new ArrayList<>();
+        List<Supplier<ShardCommand.PositionCommitted>> committed = new ArrayList<>();
         for (CommitPart part : parts) {
-            committed.add(attempt(deadlineNanos, () -> {
+            committed.add(attempt(part.topic(), part.partition(), deadlineNanos, () -> {
                 Place place = partitions.place(caller, null, part.topic(), part.partition());
                 checkMetadata(place, part.metadata());
                 return place.shard()
@@ -155,17 +158,9 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
                                 deadlineNanos);
             }));
         }
-        List<Answer<CommandResult.PositionCommitted>> answers = new ArrayList<>();
-        for (int i = 0; i < parts.size(); i++) {
-            CommitPart part = parts.get(i);
-            answers.add(answer(
-                    caller.qualify(groupName),
-                    committed.get(i),
-                    part.topic(),
-                    part.partition(),
-                    CommandResult.PositionCommitted.class::cast));
-        }
-        return answers;
+        return committed.stream()
+                .map(result -> answer(caller.qualify(groupName), result))
+                .toList();
     }
 
     /** Returns the positions of a group on partitions of a topic, for any caller. */
@@ -218,45 +213,26 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
      * Sends a command now; the returned supplier waits for its result. So the commands of all parts run at the same
      * time.
      */
-    private Supplier<CommandResult> attempt(long deadlineNanos, Supplier<CompletableFuture<CommandResult>> send) {
-        CompletableFuture<CommandResult> future;
+    private <R extends CommandResult> Supplier<R> attempt(
+            String topic, int partition, long deadlineNanos, Supplier<CompletableFuture<CommandOutcome<R>>> send) {
+        CompletableFuture<CommandOutcome<R>> future;
         try {
             future = send.get();
         } catch (FaultException e) {
             future = CompletableFuture.failedFuture(e);
         }
-        CompletableFuture<CommandResult> sent = future;
-        return () -> Waiting.await(sent, "", deadlineNanos, nanos);
+        CompletableFuture<CommandOutcome<R>> sent = future;
+        return () -> Waiting.await(sent, "", deadlineNanos, nanos).orThrow(Topic.resource(topic, partition));
     }
 
-    private <T> Answer<T> answer(
-            QualifiedName group,
-            Supplier<CommandResult> result,
-            String topic,
-            int partition,
-            java.util.function.Function<CommandResult, T> cast) {
+    private <T> Answer<T> answer(QualifiedName group, Supplier<T> result) {
         try {
-            CommandResult value = result.get();
-            refuse(value, topic, partition);
-            return new Answer.Value<>(cast.apply(value));
+            return new Answer.Value<>(result.get());
         } catch (FaultException e) {
             if (e.fault().code() == ErrorCode.POSITION_NOT_READY) {
                 groups.forget(group);
             }
             return new Answer.Failed<>(e.fault());
         }
-    }
-
-    private static void refuse(CommandResult result, String topic, int partition) {
-        if (result instanceof CommandResult.Refused) {
-            throw refusal(result, Topic.resource(topic, partition));
-        }
-    }
-
-    private static FaultException refusal(CommandResult result, String resource) {
-        if (result instanceof CommandResult.Refused refused) {
-            return refused.fault(resource).asException();
-        }
-        throw new IllegalStateException("not an answer of this command: " + result);
     }
 }

@@ -252,7 +252,7 @@ public record Appends(
         if (batch.remaining() > config.maxBatchBytes()) {
             throw tooLarge(place, config, batch.remaining()).asException();
         }
-        if (place.topic().isLeftToLeader()) {
+        if (place.topic().isGrowing()) {
             var unused =
                     place.status(); // its fault is retriable, unlike that of the shard for a partition that it lacks
         }

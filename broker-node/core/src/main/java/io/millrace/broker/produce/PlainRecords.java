@@ -198,7 +198,7 @@ public final class PlainRecords {
         }
 
         private void send(Place place, List<Integer> indexes) {
-            if (topic.isLeftToLeader()) {
+            if (topic.isGrowing()) {
                 awaitCreation(place);
             }
             PlainBatch batch = newBatch(place);

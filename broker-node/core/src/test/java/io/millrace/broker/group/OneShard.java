@@ -79,7 +79,7 @@ final class OneShard implements AutoCloseable {
         execute(new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(PARTITION, 0, 0))));
     }
 
-    void execute(ShardCommand command) {
+    void execute(ShardCommand<?> command) {
         commands.execute(SHARD, command, "test", deadline);
     }
 

@@ -163,7 +163,7 @@ final class QueueRig implements AutoCloseable {
         skippedNanos.addAndGet(time.toNanos());
     }
 
-    private void write(ShardCommand command) {
+    private void write(ShardCommand<?> command) {
         join(shard.execute(command, nanos() + TimeUnit.SECONDS.toNanos(20)));
     }
 

@@ -4,7 +4,7 @@ import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.state.Snapshot;
-import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.CommandOutcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -85,13 +85,14 @@ final class MemberWrites {
                 .whenComplete((result, failure) -> thread.run(() -> written(write.done(), result, failure)));
     }
 
-    private void written(CompletableFuture<Short> done, @Nullable CommandResult result, @Nullable Throwable failure) {
+    private void written(
+            CompletableFuture<Short> done, @Nullable CommandOutcome<?> result, @Nullable Throwable failure) {
         isOutdated = failure != null;
-        if (result instanceof CommandResult.GroupChanged) {
+        if (result != null && result.refusal() == null) {
             end(done, KafkaError.NONE);
             return;
         }
-        LOG.info("Members of group {} are not stored: {}", group.name(), failure == null ? result : failure);
+        LOG.info("Members of group {} are not stored: {}", group.name(), result != null ? result.refusal() : failure);
         end(done, KafkaError.NOT_COORDINATOR);
     }
 

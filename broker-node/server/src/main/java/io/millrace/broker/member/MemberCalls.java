@@ -159,7 +159,7 @@ final class MemberCalls implements PeerCalls {
     }
 
     @Override
-    public CommandResult execute(int shard, ShardCommand command, long deadlineNanos) {
+    public <R extends CommandResult> R execute(int shard, ShardCommand<R> command, long deadlineNanos) {
         return commands.here(shard, command, "shard/" + shard, deadlineNanos);
     }
 

@@ -43,7 +43,7 @@ public interface PeerCalls {
     /** Returns the newest metadata; only its leader does. */
     ClusterImage leadersImage();
 
-    CommandResult execute(int shard, ShardCommand command, long deadlineNanos);
+    <R extends CommandResult> R execute(int shard, ShardCommand<R> command, long deadlineNanos);
 
     /** Deletes rows of topics in a shard that this broker leads. Returns the topics that have more. */
     List<UUID> dropTopics(int shard, List<UUID> topics, long deadlineNanos);

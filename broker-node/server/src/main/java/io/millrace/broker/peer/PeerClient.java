@@ -59,7 +59,7 @@ import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.state.codec.CommandCodec;
+import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.replication.state.expiry.Pin;
 import io.netty.channel.ChannelOption;
 import java.io.IOException;
@@ -265,14 +265,16 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
     }
 
     @Override
-    public CommandResult execute(int broker, int shard, ShardCommand command, long deadlineNanos) {
-        return ResultCodec.decode(call(
-                broker,
-                deadlineNanos,
-                stub -> stub.execute(ExecuteRequest.newBuilder()
-                        .setShard(shard)
-                        .setCommand(CommandCodec.encode(command))
-                        .build())));
+    public <R extends CommandResult> R execute(int broker, int shard, ShardCommand<R> command, long deadlineNanos) {
+        return CommandTypes.decodeResult(
+                command,
+                call(
+                        broker,
+                        deadlineNanos,
+                        stub -> stub.execute(ExecuteRequest.newBuilder()
+                                .setShard(shard)
+                                .setCommand(CommandTypes.encode(command))
+                                .build())));
     }
 
     @Override

@@ -66,10 +66,11 @@ import io.millrace.internal.v1.StatusResponse;
 import io.millrace.internal.v1.WatchMetadataRequest;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.clean.Erasure;
+import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
-import io.millrace.replication.state.codec.CommandCodec;
+import io.millrace.replication.state.command.CommandTypes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -184,13 +185,17 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     public void execute(ExecuteRequest request, StreamObserver<ExecuteResponse> responses) {
         answer(responses, () -> {
             String resource = "shard/" + request.getShard();
-            ShardCommand command = command(request, resource);
-            if (!ResultCodec.isForwardable(command)) {
+            ShardCommand<?> command = command(request, resource);
+            if (!CommandTypes.isForwardable(command)) {
                 throw Fault.of(ErrorCode.INVALID_REQUEST, resource, "This command goes to the leader by its client.")
                         .asException();
             }
-            return ResultCodec.encode(calls().execute(request.getShard(), command, deadline()), resource);
+            return execute(request.getShard(), command);
         });
+    }
+
+    private <R extends CommandResult> ExecuteResponse execute(int shard, ShardCommand<R> command) {
+        return CommandTypes.encodeResult(command, calls().execute(shard, command, deadline()));
     }
 
     @Override
@@ -205,9 +210,9 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         });
     }
 
-    private static ShardCommand command(ExecuteRequest request, String resource) {
+    private static ShardCommand<?> command(ExecuteRequest request, String resource) {
         try {
-            return CommandCodec.decode(request.getCommand());
+            return CommandTypes.decode(request.getCommand());
         } catch (UnknownEntryException | IllegalArgumentException e) {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,

@@ -5,43 +5,17 @@ import io.millrace.replication.state.EntryContext;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.EntryResult;
 import io.millrace.replication.state.EntryResult.AppendedPart;
-import io.millrace.replication.state.Partition;
-import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.state.ShardCommand.ClaimPosition;
-import io.millrace.replication.state.ShardCommand.CommitPosition;
-import io.millrace.replication.state.ShardCommand.CreateGroup;
-import io.millrace.replication.state.ShardCommand.CreatePartitions;
-import io.millrace.replication.state.ShardCommand.DropGroup;
-import io.millrace.replication.state.ShardCommand.DropPartitions;
-import io.millrace.replication.state.ShardCommand.DropPositions;
-import io.millrace.replication.state.ShardCommand.ExpireProducers;
-import io.millrace.replication.state.ShardCommand.FillLog;
-import io.millrace.replication.state.ShardCommand.InitPosition;
-import io.millrace.replication.state.ShardCommand.MarkCompacted;
-import io.millrace.replication.state.ShardCommand.NameInstance;
-import io.millrace.replication.state.ShardCommand.OnQueue;
-import io.millrace.replication.state.ShardCommand.OrderErasure;
-import io.millrace.replication.state.ShardCommand.PausePartitions;
-import io.millrace.replication.state.ShardCommand.PutMembers;
-import io.millrace.replication.state.ShardCommand.ReplaceBatches;
-import io.millrace.replication.state.ShardCommand.RetireGroup;
-import io.millrace.replication.state.ShardCommand.SetOwners;
-import io.millrace.replication.state.ShardCommand.SetPosition;
-import io.millrace.replication.state.ShardCommand.StorePositions;
-import io.millrace.replication.state.ShardCommand.Subscribe;
-import io.millrace.replication.state.ShardCommand.TakeSums;
-import io.millrace.replication.state.ShardCommand.TrimPartition;
-import io.millrace.replication.state.queue.QueueCommands;
-import io.millrace.replication.state.queue.QueueResult;
-import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.command.ApplyContext;
+import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.replication.state.row.ShardRow;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
-import io.millrace.storage.index.FileRows;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,115 +66,15 @@ public final class Applier {
         int next = payload == null ? 0 : payload.length() - ofCommands;
         List<AppendedPart> parts = new AppendApplier(context, time, payloads, rows)
                 .apply(header.parts(), payload == null || next == 0 ? null : payload.slice(0, next));
+        Set<Integer> changed = new LinkedHashSet<>();
+        header.parts().forEach(part -> changed.add(part.partition()));
         List<CommandResult> results = new ArrayList<>(header.commands().size());
-        for (ShardCommand command : header.commands()) {
-            Extent place = payload == null ? new Extent(0, 0, 0) : payload.slice(next, EntryHeader.payloadOf(command));
+        for (ShardCommand<?> command : header.commands()) {
+            Extent place = payload == null ? new Extent(0, 0, 0) : payload.slice(next, command.payloadBytes());
             next += place.length();
-            if (command instanceof ReplaceBatches c) {
-                results.add(BatchReplacement.replace(c, place, context.raftIndex(), rows));
-            } else if (command instanceof OrderErasure) {
-                // The state machine records the order: the files that it concerns are local to a replica.
-                results.add(new CommandResult.ErasureOrdered(context.raftIndex()));
-            } else if (command instanceof FillLog) {
-                FileRows.touch(rows, place.file(), context.raftIndex());
-                results.add(new CommandResult.LogFilled());
-            } else if (command instanceof PutMembers c) {
-                if (c.length() > 0) {
-                    FileRows.touch(rows, place.file(), context.raftIndex());
-                }
-                results.add(
-                        MemberCommands.put(c, c.length() > 0 ? payloads.read(place) : ByteBuffer.allocate(0), rows));
-            } else {
-                results.add(execute(command, time, rows));
-            }
+            results.add(CommandTypes.apply(
+                    command, new ApplyContext(context.raftIndex(), time, rows, place, payloads::read, changed::add)));
         }
-        return new EntryResult(parts, results);
-    }
-
-    private static CommandResult execute(ShardCommand command, long time, Rows rows) {
-        if (command instanceof CommitPosition c) {
-            return PositionCommands.commit(c, time, rows);
-        }
-        if (command instanceof ClaimPosition c) {
-            return PositionCommands.claim(c, rows);
-        }
-        if (command instanceof InitPosition c) {
-            return PositionCommands.init(c, time, rows);
-        }
-        if (command instanceof SetPosition c) {
-            return PositionCommands.set(c, time, rows);
-        }
-        if (command instanceof StorePositions c) {
-            return PositionCommands.store(c, time, rows);
-        }
-        if (command instanceof DropPositions c) {
-            return PositionCommands.drop(c, rows);
-        }
-        if (command instanceof CreatePartitions c) {
-            return PartitionCommands.create(c, rows);
-        }
-        if (command instanceof DropPartitions c) {
-            return PartitionCommands.drop(c, rows);
-        }
-        if (command instanceof TrimPartition c) {
-            return PartitionCommands.trim(c, rows);
-        }
-        if (command instanceof CreateGroup c) {
-            return GroupCommands.create(c, rows);
-        }
-        if (command instanceof DropGroup c) {
-            return GroupCommands.drop(c, rows);
-        }
-        if (command instanceof RetireGroup c) {
-            return GroupCommands.retire(c, rows);
-        }
-        if (command instanceof Subscribe c) {
-            return GroupCommands.subscribe(c, rows);
-        }
-        if (command instanceof SetOwners c) {
-            return GroupCommands.setOwners(c, rows);
-        }
-        if (command instanceof NameInstance c) {
-            return GroupCommands.nameInstance(c, rows);
-        }
-        if (command instanceof PausePartitions c) {
-            return GroupCommands.pause(c, rows);
-        }
-        if (command instanceof ExpireProducers c) {
-            return PartitionCommands.expireProducers(c, rows);
-        }
-        if (command instanceof MarkCompacted c) {
-            return BatchReplacement.mark(c, time, rows);
-        }
-        if (command instanceof OnQueue c) {
-            return onQueue(c, time, rows);
-        }
-        if (command instanceof TakeSums) {
-            return new CommandResult.SumsTaken(); // the state machine takes them once the whole entry is applied
-        }
-        throw new AssertionError("unhandled command: " + command);
-    }
-
-    private static CommandResult onQueue(OnQueue command, long time, Rows rows) {
-        QueueResult result = new QueueResult.Unknown();
-        for (Partition partition : partitions(command, rows)) {
-            result = QueueCommands.apply(
-                    partition.handle(),
-                    command.queue(),
-                    command.change(),
-                    partition.logStart(),
-                    partition.logEnd(),
-                    time,
-                    rows);
-        }
-        return new CommandResult.QueueChanged(result);
-    }
-
-    private static List<Partition> partitions(OnQueue command, Rows rows) {
-        if (command.number() == OnQueue.ALL) {
-            return PartitionRow.ofTopic(rows, command.topic());
-        }
-        Partition one = PartitionRow.find(rows, new PartitionId(command.topic(), command.number()));
-        return one == null ? List.of() : List.of(one);
+        return new EntryResult(parts, results, List.copyOf(changed));
     }
 }

@@ -6,9 +6,9 @@ import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.command.CommandTypes;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the body of an entry: {@code millrace.internal.v1.EntryHeader}, format 1. An entry with a format,
@@ -27,8 +27,8 @@ public final class HeaderCodec {
         for (AppendPart part : header.parts()) {
             out.addParts(encode(part));
         }
-        for (ShardCommand command : header.commands()) {
-            out.addCommands(CommandCodec.encode(command));
+        for (ShardCommand<?> command : header.commands()) {
+            out.addCommands(CommandTypes.encode(command));
         }
         return out.build().toByteArray();
     }
@@ -44,23 +44,16 @@ public final class HeaderCodec {
         if (in.getFormat() != FORMAT) {
             throw new UnknownEntryException("entry has format " + in.getFormat() + "; known is " + FORMAT);
         }
-        refuseUnknownFields(parsed.unknown());
+        CommandTypes.refuseUnknownFields(parsed.unknown());
         List<AppendPart> parts = new ArrayList<>(in.getPartsCount());
         for (io.millrace.internal.v1.AppendPart part : in.getPartsList()) {
             parts.add(decode(part));
         }
-        List<ShardCommand> commands = new ArrayList<>(in.getCommandsCount());
+        List<ShardCommand<?>> commands = new ArrayList<>(in.getCommandsCount());
         for (io.millrace.internal.v1.ShardCommand command : in.getCommandsList()) {
-            commands.add(CommandCodec.decodeKnown(command));
+            commands.add(CommandTypes.decodeChecked(command));
         }
         return new EntryHeader(in.getTimeMicros(), parts, commands);
-    }
-
-    /** @param message the type of a message with unknown fields; null: there is none */
-    static void refuseUnknownFields(@Nullable String message) {
-        if (message != null) {
-            throw new UnknownEntryException("unknown fields in " + message);
-        }
     }
 
     private static io.millrace.internal.v1.AppendPart encode(AppendPart part) {

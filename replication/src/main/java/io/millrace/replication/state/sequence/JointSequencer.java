@@ -24,7 +24,7 @@ public record JointSequencer(Sequencer sequencer) {
     public sealed interface Outcome {}
 
     /** The request is in the entry under construction. */
-    public record Placed(List<AppendPart> parts, List<ShardCommand> commits) implements Outcome {
+    public record Placed(List<AppendPart> parts, List<ShardCommand<?>> commits) implements Outcome {
         public Placed {
             parts = List.copyOf(parts);
             commits = List.copyOf(commits);
@@ -85,7 +85,7 @@ public record JointSequencer(Sequencer sequencer) {
     }
 
     private Outcome move(List<AppendPart> parts, List<PositionMove> moves, long timeMicros) {
-        List<ShardCommand> commits = new ArrayList<>();
+        List<ShardCommand<?>> commits = new ArrayList<>();
         for (PositionMove move : moves) {
             PositionsInFlight.Judgement one = sequencer.move(move, timeMicros);
             if (one instanceof PositionsInFlight.Sound sound) {

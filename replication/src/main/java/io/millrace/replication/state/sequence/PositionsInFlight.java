@@ -6,14 +6,8 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.state.ShardCommand.ClaimPosition;
 import io.millrace.replication.state.ShardCommand.CommitPosition;
-import io.millrace.replication.state.ShardCommand.DropGroup;
-import io.millrace.replication.state.ShardCommand.DropPositions;
-import io.millrace.replication.state.ShardCommand.InitPosition;
-import io.millrace.replication.state.ShardCommand.SetPosition;
-import io.millrace.replication.state.ShardCommand.StorePositions;
-import io.millrace.replication.state.apply.PositionCommands;
+import io.millrace.replication.state.command.PositionCommands;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -42,26 +36,12 @@ final class PositionsInFlight {
     }
 
     /** Records a command that is added to an entry. */
-    void note(ShardCommand command, long entry) {
-        if (command instanceof CommitPosition c) {
-            leaveOpen(c.partition(), c.group(), entry);
-        } else if (command instanceof ClaimPosition c) {
-            leaveOpen(c.partition(), c.group(), entry);
-        } else if (command instanceof InitPosition c) {
-            leaveOpen(c.partition(), c.group(), entry);
-        } else if (command instanceof SetPosition c) {
-            leaveOpen(c.partition(), c.group(), entry);
-        } else if (command instanceof DropGroup c) {
-            dropped.put(c.group(), entry);
-        } else if (command instanceof StorePositions c) {
-            dropped.put(c.group(), entry); // it names partitions otherwise: all positions of the group are undecided
-        } else if (command instanceof DropPositions c) {
+    void note(ShardCommand<?> command, long entry) {
+        if (command instanceof ShardCommand.ChangesPosition c) {
+            positions.put(new Key(c.partition(), c.group()), Optional.empty(), entry);
+        } else if (command instanceof ShardCommand.ChangesGroupPositions c) {
             dropped.put(c.group(), entry);
         }
-    }
-
-    private void leaveOpen(int partition, UUID group, long entry) {
-        positions.put(new Key(partition, group), Optional.empty(), entry);
     }
 
     /** The decision about a commit. */

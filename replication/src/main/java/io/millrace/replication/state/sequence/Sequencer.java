@@ -194,7 +194,7 @@ public final class Sequencer {
     }
 
     /** Records a command of the entry under construction, if later batches depend on it. */
-    public void note(ShardCommand command) {
+    public void note(ShardCommand<?> command) {
         if (command instanceof ShardCommand.DropPartitions drop) {
             dropped.put(drop.topic(), entry);
         }

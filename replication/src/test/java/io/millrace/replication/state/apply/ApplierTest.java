@@ -111,15 +111,15 @@ class ApplierTest {
         ShardCommand.CreatePartitions create = new ShardCommand.CreatePartitions(List.of(
                 new ShardCommand.NewPartition(Histories.partition(0), 5, 10),
                 new ShardCommand.NewPartition(Histories.partition(1), 0, 0)));
-        assertThat(Histories.execute(rows, 1, create)).isEqualTo(new CommandResult.PartitionsCreated(List.of(1, 2), 2));
-        assertThat(Histories.execute(rows, 2, create)).isEqualTo(new CommandResult.PartitionsCreated(List.of(1, 2), 0));
+        assertThat(Histories.execute(rows, 1, create)).isEqualTo(new ShardCommand.PartitionsCreated(List.of(1, 2), 2));
+        assertThat(Histories.execute(rows, 2, create)).isEqualTo(new ShardCommand.PartitionsCreated(List.of(1, 2), 0));
         assertThat(Histories.get(rows, 0).logStart()).isEqualTo(10);
         assertThat(Histories.get(rows, 0).leaderEpochIn(3)).isEqualTo(8);
 
         Histories.execute(rows, 3, new ShardCommand.DropPartitions(Histories.TOPIC));
         ShardCommand.NewPartition later = new ShardCommand.NewPartition(new PartitionId(new UUID(2, 2), 0), 0, 0);
         assertThat(Histories.execute(rows, 4, new ShardCommand.CreatePartitions(List.of(later))))
-                .isEqualTo(new CommandResult.PartitionsCreated(List.of(3), 1));
+                .isEqualTo(new ShardCommand.PartitionsCreated(List.of(3), 1));
     }
 
     @Test
@@ -138,9 +138,9 @@ class ApplierTest {
 
         CommandResult dropped = Histories.execute(rows, 11, new ShardCommand.DropPartitions(Histories.TOPIC));
 
-        assertThat(dropped).isEqualTo(new CommandResult.PartitionsDropped(2, 2 * (61 + 2), false));
+        assertThat(dropped).isEqualTo(new ShardCommand.PartitionsDropped(2, 2 * (61 + 2), false));
         assertThat(Histories.execute(rows, 12, new ShardCommand.DropPartitions(Histories.TOPIC)))
-                .isEqualTo(new CommandResult.PartitionsDropped(0, 0, false));
+                .isEqualTo(new ShardCommand.PartitionsDropped(0, 0, false));
         for (Family family : List.of(Family.EXTENTS, Family.EPOCHS, Family.PRODUCERS, Family.POSITIONS)) {
             assertThat(Histories.dump(rows, family)).as("%s", family).isEmpty();
         }
@@ -166,11 +166,11 @@ class ApplierTest {
         int maxRows = random.nextInt(1, 12);
         long live = liveBytes(rows);
         int gone = 0;
-        CommandResult.PartitionsDropped dropped;
+        ShardCommand.PartitionsDropped dropped;
         do {
             int before = rowCount(rows);
-            ShardCommand command = new ShardCommand.DropPartitions(Histories.TOPIC, maxRows);
-            dropped = (CommandResult.PartitionsDropped) Histories.execute(rows, 100, command);
+            ShardCommand<?> command = new ShardCommand.DropPartitions(Histories.TOPIC, maxRows);
+            dropped = (ShardCommand.PartitionsDropped) Histories.execute(rows, 100, command);
             gone += dropped.partitions();
             live -= dropped.bytes();
             assertThat(liveBytes(rows)).isEqualTo(live);
@@ -229,9 +229,9 @@ class ApplierTest {
                 new ShardCommand.ProducerKey(old.partition(), 4),
                 new ShardCommand.ProducerKey(old.partition(), 6),
                 new ShardCommand.ProducerKey(old.partition() + 1, 4));
-        ShardCommand command = new ShardCommand.ExpireProducers(200, named);
-        assertThat(Histories.execute(rows, 300, command)).isEqualTo(new CommandResult.ProducersExpired(1));
-        assertThat(Histories.execute(rows, 301, command)).isEqualTo(new CommandResult.ProducersExpired(0));
+        ShardCommand<?> command = new ShardCommand.ExpireProducers(200, named);
+        assertThat(Histories.execute(rows, 300, command)).isEqualTo(new ShardCommand.ProducersExpired(1));
+        assertThat(Histories.execute(rows, 301, command)).isEqualTo(new ShardCommand.ProducersExpired(0));
         assertThat(ProducerRow.get(rows, old.partition(), 4)).isNull();
         assertThat(ProducerRow.get(rows, old.partition(), 5)).isNotNull();
     }
@@ -251,7 +251,7 @@ class ApplierTest {
                         Histories.batch(random.nextInt(1, 5), random.nextInt(2), 0, index, random.nextInt(9)),
                         1 + index / 20));
             }
-            List<ShardCommand> commands = new ArrayList<>();
+            List<ShardCommand<?>> commands = new ArrayList<>();
             for (int i = random.nextInt(3); i > 0; i--) {
                 commands.add(command(random, partition + 1));
             }
@@ -264,7 +264,7 @@ class ApplierTest {
         assertThat(Histories.dump(other)).isEqualTo(Histories.dump(one));
     }
 
-    private static ShardCommand command(SplittableRandom random, int handle) {
+    private static ShardCommand<?> command(SplittableRandom random, int handle) {
         UUID group = new UUID(0, random.nextInt(3));
         PartitionId partition = Histories.partition(random.nextInt(3));
         return switch (random.nextInt(11)) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.CommandResult;
-import io.millrace.replication.state.CommandResult.PartitionTrimmed;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.EntryResult;
@@ -14,6 +13,7 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.InitPosition;
+import io.millrace.replication.state.ShardCommand.PartitionTrimmed;
 import io.millrace.replication.state.ShardCommand.SetPosition;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.storage.Family;
@@ -45,7 +45,7 @@ class ExpiryTest {
         return partition.logEnd();
     }
 
-    private CommandResult execute(ShardCommand command) {
+    private CommandResult execute(ShardCommand<?> command) {
         return apply(new EntryHeader(millis * 1000, List.of(), List.of(command)))
                 .results()
                 .get(0);

@@ -21,7 +21,6 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
@@ -132,11 +131,7 @@ public record QueueAdmin(
     }
 
     QueueResult execute(int shard, OnQueue command, String resource, long deadlineNanos) {
-        CommandResult result = commands.execute(shard, command, resource, deadlineNanos);
-        if (result instanceof CommandResult.QueueChanged changed) {
-            return changed.result();
-        }
-        throw new IllegalStateException("not an answer of this command: " + result);
+        return commands.execute(shard, command, resource, deadlineNanos).result();
     }
 
     /** Returns a queue by its name. Faults: INVALID_QUEUE_NAME, UNKNOWN_QUEUE. */

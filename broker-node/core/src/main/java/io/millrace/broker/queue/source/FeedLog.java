@@ -7,7 +7,6 @@ import io.millrace.broker.queue.PartitionFeed;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
@@ -69,7 +68,7 @@ public final class FeedLog {
                             lost.accept(fault.message());
                         }
                         refused.accept(fault);
-                    } else if (result instanceof CommandResult.QueueChanged changed
+                    } else if (result.result() instanceof ShardCommand.QueueChanged changed
                             && !(changed.result() instanceof QueueResult.Unknown)) {
                         whole(() -> then.accept(changed.result()));
                     } else {

@@ -59,7 +59,7 @@ final class SimulatedGroup {
         state = new GroupState(List.of(), List.of(), SESSION_NANOS, nanos);
     }
 
-    private CommandResult execute(ShardCommand command) {
+    private CommandResult execute(ShardCommand<?> command) {
         raftIndex++;
         return Applier.apply(
                         new EntryContext(1, raftIndex),
@@ -162,7 +162,7 @@ final class SimulatedGroup {
 
     void pause(PartitionId partition, boolean paused) {
         assertThat(execute(new ShardCommand.PausePartitions(GROUP, List.of(partition), paused)))
-                .isEqualTo(new CommandResult.GroupChanged());
+                .isEqualTo(new ShardCommand.GroupChanged());
         tell(new GroupEvent.Paused(Set.of(partition), paused));
     }
 
@@ -185,7 +185,7 @@ final class SimulatedGroup {
             return;
         }
         if (!isLost) {
-            CommandResult.OwnersSet set = (CommandResult.OwnersSet) commit(proposal);
+            ShardCommand.OwnersSet set = (ShardCommand.OwnersSet) commit(proposal);
             tell(new GroupEvent.Decided(proposal.proposal(), set.standing()));
             return;
         }

@@ -16,8 +16,8 @@ import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.call.WireBytes;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Position;
+import io.millrace.replication.state.ShardCommand;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.ClaimResponse;
 import io.millrace.v1.ClaimResult;
@@ -89,9 +89,9 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
         return response.build();
     }
 
-    private ClaimResult claimResult(Positions.Answer<CommandResult.PositionClaimed> answer) {
-        if (answer instanceof Positions.Answer.Value<CommandResult.PositionClaimed> value) {
-            CommandResult.PositionClaimed claimed = value.value();
+    private ClaimResult claimResult(Positions.Answer<ShardCommand.PositionClaimed> answer) {
+        if (answer instanceof Positions.Answer.Value<ShardCommand.PositionClaimed> value) {
+            ShardCommand.PositionClaimed claimed = value.value();
             return ClaimResult.newBuilder()
                     .setPosition(claimed.position())
                     .setOwnerEpoch(claimed.ownerEpoch())
@@ -102,7 +102,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                     .build();
         }
         return ClaimResult.newBuilder()
-                .setError(errors.detail(((Positions.Answer.Failed<CommandResult.PositionClaimed>) answer).fault()))
+                .setError(errors.detail(((Positions.Answer.Failed<ShardCommand.PositionClaimed>) answer).fault()))
                 .setPosition(-1)
                 .build();
     }
@@ -127,7 +127,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                 .commit(Callers.current(), request.getGroup(), parts, deadlines.ofCall())
                 .forEach(answer -> {
                     CommitResult.Builder result = CommitResult.newBuilder();
-                    if (answer instanceof Positions.Answer.Failed<CommandResult.PositionCommitted> failed) {
+                    if (answer instanceof Positions.Answer.Failed<ShardCommand.PositionCommitted> failed) {
                         result.setError(errors.detail(failed.fault()));
                     }
                     response.addResults(result);

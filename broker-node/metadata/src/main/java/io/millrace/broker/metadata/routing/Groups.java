@@ -9,7 +9,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.row.GroupRow;
@@ -73,18 +72,12 @@ public final class Groups {
         if (found != null) {
             return remember(name, found.id());
         }
-        CommandResult result = commands.execute(
+        var created = commands.execute(
                 partitions.home(name),
                 new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong())),
                 GroupName.resource(name),
                 deadlineNanos);
-        if (result instanceof CommandResult.GroupCreated created) {
-            return remember(name, created.group().id());
-        }
-        if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault(GroupName.resource(name)).asException();
-        }
-        throw new IllegalStateException("not an answer of this command: " + result);
+        return remember(name, created.group().id());
     }
 
     /**

@@ -18,7 +18,7 @@ public interface RemoteShards {
     MetadataChange change(int broker, MetadataEntry entry, long deadlineNanos);
 
     /** Executes an idempotent command. */
-    CommandResult execute(int broker, int shard, ShardCommand command, long deadlineNanos);
+    <R extends CommandResult> R execute(int broker, int shard, ShardCommand<R> command, long deadlineNanos);
 
     /** As {@link ShardCommands#dropTopics}. */
     List<UUID> dropTopics(int broker, int shard, List<UUID> topics, long deadlineNanos);

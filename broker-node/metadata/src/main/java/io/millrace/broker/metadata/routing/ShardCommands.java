@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes commands at the leaders of shards, on any broker. Commands must be idempotent. Thread safe. Calls block
- * until their deadline at most, and throw {@link io.millrace.error.FaultException}; the refusal of a shard is a return
- * value.
+ * until their deadline at most, and throw {@link io.millrace.error.FaultException}, also for the refusal of a shard.
  */
 public final class ShardCommands {
     /** The maximum number of topics of {@link #dropTopics}. */
@@ -93,7 +92,8 @@ public final class ShardCommands {
                         leader -> leader == known.self ? here.get() : there.apply(known.remote, leader));
     }
 
-    public CommandResult execute(int shard, ShardCommand command, String resource, long deadlineNanos) {
+    public <R extends CommandResult> R execute(
+            int shard, ShardCommand<R> command, String resource, long deadlineNanos) {
         return atLeader(
                 shard,
                 deadlineNanos,
@@ -102,12 +102,13 @@ public final class ShardCommands {
     }
 
     /** Executes a command on this broker, which leads the shard. */
-    public CommandResult here(int shard, ShardCommand command, String resource, long deadlineNanos) {
+    public <R extends CommandResult> R here(int shard, ShardCommand<R> command, String resource, long deadlineNanos) {
         Shard led = partitions.shard(shard);
         if (command instanceof ShardCommand.CreateGroup create) {
             groupLimit.take(shard, led, create.name(), partitions.image().dataShards());
         }
-        return Waiting.await(led.execute(command, deadlineNanos), resource, deadlineNanos, nanos);
+        return Waiting.await(led.execute(command, deadlineNanos), resource, deadlineNanos, nanos)
+                .orThrow(resource);
     }
 
     /**
@@ -134,14 +135,14 @@ public final class ShardCommands {
                     .asException();
         }
         int rows = ShardCommand.DropPartitions.ROWS_AT_ONCE / topics.size();
-        List<ShardCommand> drops = topics.stream()
-                .<ShardCommand>map(id -> new ShardCommand.DropPartitions(id, rows))
+        List<ShardCommand<?>> drops = topics.stream()
+                .<ShardCommand<?>>map(id -> new ShardCommand.DropPartitions(id, rows))
                 .toList();
         List<CompletableFuture<CommandResult>> results = partitions.shard(shard).executeTogether(drops, deadlineNanos);
         List<UUID> unfinished = new ArrayList<>();
         for (int i = 0; i < topics.size(); i++) {
             CommandResult result = Waiting.await(results.get(i), resource, deadlineNanos, nanos);
-            if (!(result instanceof CommandResult.PartitionsDropped dropped) || dropped.more()) {
+            if (!(result instanceof ShardCommand.PartitionsDropped dropped) || dropped.more()) {
                 unfinished.add(topics.get(i));
             }
         }

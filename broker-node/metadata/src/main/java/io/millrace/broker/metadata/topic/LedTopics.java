@@ -8,7 +8,6 @@ import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.topic.TopicConfirmations.Created;
 import io.millrace.replication.shard.Shard;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.OnQueue;
@@ -181,7 +180,7 @@ public final class LedTopics {
         if (topics.isEmpty()) {
             return CompletableFuture.completedFuture(true);
         }
-        List<ShardCommand> commands = new ArrayList<>();
+        List<ShardCommand<?>> commands = new ArrayList<>();
         commands.add(new ShardCommand.CreatePartitions(topics.stream()
                 .map(topic -> {
                     Topic.Link link = topic.partitions().get(0).chain().get(0);
@@ -222,7 +221,7 @@ public final class LedTopics {
 
     private CompletableFuture<Boolean> delete(Shard shard, UUID topic) {
         return shard.execute(new ShardCommand.DropPartitions(topic), nanos.getAsLong() + TIMEOUT_NANOS)
-                .thenCompose(result -> result instanceof CommandResult.PartitionsDropped dropped && dropped.more()
+                .thenCompose(outcome -> outcome.orThrow("shard/" + shard.id()).more()
                         ? CompletableFuture.completedFuture(true) // the next round continues
                         : changes.gone(topic).thenApply(done -> true));
     }

@@ -147,19 +147,15 @@ record TopicSagas(TopicEntries entries, ShardCommands commands, LongSupplier dea
 
     /** Deletes a topic's partitions in several commands. After a timeout the next attempt continues from there. */
     private Topic dropRest(int shard, Topic topic) {
-        CommandResult result;
+        ShardCommand.PartitionsDropped result;
         do {
             result = execute(shard, new ShardCommand.DropPartitions(topic.id()), topic);
-        } while (result instanceof CommandResult.PartitionsDropped dropped && dropped.more());
+        } while (result.more());
         return topic;
     }
 
     /** Executes a command for a topic, and throws the shard's refusal. */
-    CommandResult execute(int shard, ShardCommand command, Topic topic) {
-        CommandResult result = commands.execute(shard, command, topic.resource(), deadlineNanos.getAsLong());
-        if (result instanceof CommandResult.Refused refused) {
-            throw refused.fault(topic.resource()).asException();
-        }
-        return result;
+    <R extends CommandResult> R execute(int shard, ShardCommand<R> command, Topic topic) {
+        return commands.execute(shard, command, topic.resource(), deadlineNanos.getAsLong());
     }
 }

@@ -8,7 +8,6 @@ import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import java.util.Iterator;
@@ -82,12 +81,9 @@ record TopicTrim(Topic topic, TopicSagas sagas) {
 
     /** Trims a partition in several commands. */
     private long trim(int number, long start) {
-        ShardCommand trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
+        var trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
         while (true) {
-            CommandResult result = sagas.execute(Partitions.shardOf(topic, number), trim, topic);
-            if (!(result instanceof CommandResult.PartitionTrimmed trimmed)) {
-                throw new IllegalStateException("a trim is answered with " + result);
-            }
+            var trimmed = sagas.execute(Partitions.shardOf(topic, number), trim, topic);
             if (trimmed.logStart() >= start) {
                 LOG.info(
                         "Partition {} of topic {} begins at {} now, on request",

@@ -1,4 +1,4 @@
-package io.millrace.replication.state.apply;
+package io.millrace.replication.state.command;
 
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.queue.QueueRows;

@@ -1,9 +1,10 @@
-package io.millrace.replication.state.apply;
+package io.millrace.replication.state.command;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
 import io.millrace.replication.state.row.CleaningRow;
@@ -12,7 +13,6 @@ import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
-import io.millrace.storage.index.FileRows;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -37,13 +37,10 @@ public final class BatchReplacement {
         return digest;
     }
 
-    /** @param place location of the new batches in this replica's log; its length is 0 if there are none */
-    static CommandResult replace(ReplaceBatches command, Extent place, long raftIndex, Rows rows) {
-        if (place.length() > 0) {
-            FileRows.touch(
-                    // the frame is kept as long as its entry, whatever happens to its extents
-                    rows, place.file(), raftIndex);
-        }
+    static CommandResult replace(ReplaceBatches command, ApplyContext context) {
+        context.retainPayload(); // whatever happens to the extents in it
+        context.changedPartitions().accept(command.partition());
+        Rows rows = context.rows();
         Partition partition = PartitionRow.get(rows, command.partition());
         if (partition == null) {
             return unknown(command.partition());
@@ -57,17 +54,21 @@ public final class BatchReplacement {
                 || replaced.get(0).baseOffset() != command.from()
                 || replaced.get(replaced.size() - 1).lastOffset() != command.to()
                 || digest(replaced) != command.seen()) {
-            return new CommandResult.BatchesReplaced(false);
+            return new ShardCommand.BatchesReplaced(false);
         }
         long records = replaced.stream().mapToLong(ExtentRow::records).sum() - command.records();
         long bytes = replaced.stream().mapToLong(ExtentRow::length).sum() - command.length();
-        ExtentRows.replace(rows, replaced, command.length() == 0 ? null : row(command, place, replaced), raftIndex);
+        ExtentRows.replace(
+                rows,
+                replaced,
+                command.length() == 0 ? null : row(command, context.payload(), replaced),
+                context.raftIndex());
         PartitionRow.put(rows, partition.without(partition.logStart(), records, bytes));
         CleaningRow.put(
                 rows,
                 command.partition(),
                 CleaningRow.get(rows, command.partition()).replaced());
-        return new CommandResult.BatchesReplaced(true);
+        return new ShardCommand.BatchesReplaced(true);
     }
 
     private static ExtentRow row(ReplaceBatches command, Extent place, List<ExtentRow> replaced) {
@@ -92,7 +93,7 @@ public final class BatchReplacement {
         }
         Cleaning before = CleaningRow.get(rows, command.partition());
         CleaningRow.put(rows, command.partition(), before.compacted(command, timeMicros));
-        return new CommandResult.CompactionMarked();
+        return new ShardCommand.CompactionMarked();
     }
 
     private static CommandResult unknown(int partition) {

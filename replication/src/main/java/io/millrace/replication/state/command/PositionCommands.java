@@ -1,13 +1,16 @@
-package io.millrace.replication.state.apply;
+package io.millrace.replication.state.command;
+
+import static io.millrace.replication.state.command.WireValues.bytes;
+import static io.millrace.replication.state.command.WireValues.map;
+import static io.millrace.replication.state.command.WireValues.partition;
+import static io.millrace.replication.state.command.WireValues.uuid;
+import static io.millrace.replication.state.command.WireValues.wire;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.internal.v1.ExecuteResponse.ResultCase;
+import io.millrace.internal.v1.ShardCommand.CommandCase;
 import io.millrace.replication.state.CommandResult;
-import io.millrace.replication.state.CommandResult.PositionClaimed;
-import io.millrace.replication.state.CommandResult.PositionCommitted;
-import io.millrace.replication.state.CommandResult.PositionInitialised;
-import io.millrace.replication.state.CommandResult.PositionSet;
-import io.millrace.replication.state.CommandResult.PositionsStored;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
@@ -16,6 +19,11 @@ import io.millrace.replication.state.ShardCommand.ClaimPosition;
 import io.millrace.replication.state.ShardCommand.CommitPosition;
 import io.millrace.replication.state.ShardCommand.DropPositions;
 import io.millrace.replication.state.ShardCommand.InitPosition;
+import io.millrace.replication.state.ShardCommand.PositionClaimed;
+import io.millrace.replication.state.ShardCommand.PositionCommitted;
+import io.millrace.replication.state.ShardCommand.PositionInitialised;
+import io.millrace.replication.state.ShardCommand.PositionSet;
+import io.millrace.replication.state.ShardCommand.PositionsStored;
 import io.millrace.replication.state.ShardCommand.SetPosition;
 import io.millrace.replication.state.ShardCommand.StorePositions;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
@@ -41,9 +49,106 @@ import org.jspecify.annotations.Nullable;
  * <p>A position without a row cannot be claimed.
  */
 public final class PositionCommands {
+    static final List<CommandType<?, ?>> TYPES = List.of(
+            CommandType.of(
+                    InitPosition.class,
+                    CommandCase.INIT_POSITION,
+                    (c, out) -> out.getInitPositionBuilder()
+                            .setPartition(c.partition())
+                            .setGroupId(bytes(c.group()))
+                            .setPosition(c.position()),
+                    in -> {
+                        var c = in.getInitPosition();
+                        return new InitPosition(c.getPartition(), uuid(c.getGroupId()), c.getPosition());
+                    },
+                    (c, context) -> init(c, context.timeMicros(), context.rows())),
+            CommandType.of(
+                    ClaimPosition.class,
+                    CommandCase.CLAIM_POSITION,
+                    (c, out) -> out.getClaimPositionBuilder()
+                            .setPartition(c.partition())
+                            .setGroupId(bytes(c.group()))
+                            .setMemberId(bytes(c.member()))
+                            .setOwnerEpoch(c.ownerEpoch()),
+                    in -> {
+                        var c = in.getClaimPosition();
+                        return new ClaimPosition(
+                                c.getPartition(), uuid(c.getGroupId()), uuid(c.getMemberId()), c.getOwnerEpoch());
+                    },
+                    (c, context) -> claim(c, context.rows())),
+            CommandType.of(
+                    CommitPosition.class,
+                    CommandCase.COMMIT_POSITION,
+                    (c, out) -> out.getCommitPositionBuilder()
+                            .setPartition(c.partition())
+                            .setGroupId(bytes(c.group()))
+                            .setOwnerEpoch(c.ownerEpoch())
+                            .setPosition(c.position())
+                            .setLeaderEpoch(c.leaderEpoch())
+                            .setMetadata(c.metadata())
+                            .setChecked(c.checked()),
+                    in -> {
+                        var c = in.getCommitPosition();
+                        return new CommitPosition(
+                                c.getPartition(),
+                                uuid(c.getGroupId()),
+                                c.getOwnerEpoch(),
+                                c.getPosition(),
+                                c.getLeaderEpoch(),
+                                c.getMetadata(),
+                                c.getChecked());
+                    },
+                    (c, context) -> commit(c, context.timeMicros(), context.rows())),
+            CommandType.of(
+                    SetPosition.class,
+                    CommandCase.SET_POSITION,
+                    (c, out) -> out.getSetPositionBuilder()
+                            .setPartition(c.partition())
+                            .setGroupId(bytes(c.group()))
+                            .setOwnerEpoch(c.ownerEpoch())
+                            .setPosition(c.position()),
+                    in -> {
+                        var c = in.getSetPosition();
+                        return new SetPosition(
+                                c.getPartition(), uuid(c.getGroupId()), c.getOwnerEpoch(), c.getPosition());
+                    },
+                    (c, context) -> set(c, context.timeMicros(), context.rows())),
+            CommandType.of(
+                            StorePositions.class,
+                            CommandCase.STORE_POSITIONS,
+                            PositionCommands::encodeStore,
+                            in -> {
+                                var c = in.getStorePositions();
+                                return new StorePositions(
+                                        uuid(c.getGroupId()),
+                                        c.getGeneration(),
+                                        map(c.getPositionsList(), PositionCommands::stored));
+                            },
+                            (c, context) -> store(c, context.timeMicros(), context.rows()))
+                    .forwarded(
+                            ResultCase.POSITIONS_STORED,
+                            (r, out) -> out.getPositionsStoredBuilder(),
+                            in -> new PositionsStored()),
+            CommandType.of(
+                            DropPositions.class,
+                            CommandCase.DROP_POSITIONS,
+                            (c, out) -> out.getDropPositionsBuilder()
+                                    .setGroupId(bytes(c.group()))
+                                    .addAllPartitions(map(c.partitions(), WireValues::wire)),
+                            in -> {
+                                var c = in.getDropPositions();
+                                return new DropPositions(
+                                        uuid(c.getGroupId()), map(c.getPartitionsList(), WireValues::partition));
+                            },
+                            (c, context) -> drop(c, context.rows()))
+                    .forwarded(
+                            ResultCase.POSITIONS_STORED,
+                            (r, out) -> out.getPositionsStoredBuilder(),
+                            in -> new PositionsStored()));
+
     private PositionCommands() {}
 
-    static CommandResult init(InitPosition command, long time, Rows rows) {
+    private static CommandResult init(InitPosition command, long time, Rows rows) {
         Partition partition = PartitionRow.get(rows, command.partition());
         if (partition == null) {
             return unknownPartition(command.partition());
@@ -60,7 +165,7 @@ public final class PositionCommands {
         return new PositionInitialised(made, true);
     }
 
-    static CommandResult claim(ClaimPosition command, Rows rows) {
+    private static CommandResult claim(ClaimPosition command, Rows rows) {
         Partition partition = PartitionRow.get(rows, command.partition());
         if (partition == null) {
             return unknownPartition(command.partition());
@@ -82,7 +187,7 @@ public final class PositionCommands {
                 epoch, known.offset(), partition.logStart(), partition.logEnd(), known.offset(), lostTo);
     }
 
-    static CommandResult commit(CommitPosition command, long time, Rows rows) {
+    private static CommandResult commit(CommitPosition command, long time, Rows rows) {
         Partition partition = PartitionRow.get(rows, command.partition());
         Position known = PositionRow.get(rows, command.partition(), command.group());
         Refused refused =
@@ -99,7 +204,7 @@ public final class PositionCommands {
     }
 
     /** Returns why a commit is refused; null: it is not. */
-    static @Nullable public Refused refusal(CommitPosition command, Partition partition, @Nullable Position known) {
+    public static @Nullable Refused refusal(CommitPosition command, Partition partition, @Nullable Position known) {
         if (known == null) {
             return notReady();
         }
@@ -141,7 +246,7 @@ public final class PositionCommands {
                 Position.Origin.COMMITTED);
     }
 
-    static CommandResult set(SetPosition command, long time, Rows rows) {
+    private static CommandResult set(SetPosition command, long time, Rows rows) {
         Partition partition = PartitionRow.get(rows, command.partition());
         if (partition == null) {
             return unknownPartition(command.partition());
@@ -162,7 +267,7 @@ public final class PositionCommands {
         return new PositionSet(epoch, command.position());
     }
 
-    static CommandResult store(StorePositions command, long time, Rows rows) {
+    private static CommandResult store(StorePositions command, long time, Rows rows) {
         List<Integer> handles = new ArrayList<>();
         for (StoredPosition one : command.positions()) {
             Partition partition = PartitionRow.find(rows, one.partition());
@@ -197,7 +302,7 @@ public final class PositionCommands {
         return known != null && known.ownerEpoch() > generation ? fenced(known) : tooLarge(wanted.metadata());
     }
 
-    static CommandResult drop(DropPositions command, Rows rows) {
+    private static CommandResult drop(DropPositions command, Rows rows) {
         for (PartitionId id : command.partitions()) {
             Partition partition = PartitionRow.find(rows, id);
             if (partition != null) {
@@ -252,5 +357,23 @@ public final class PositionCommands {
                 ErrorCode.UNKNOWN_PARTITION,
                 "the shard has no partition with handle " + Integer.toUnsignedString(handle),
                 null);
+    }
+
+    private static void encodeStore(StorePositions command, io.millrace.internal.v1.ShardCommand.Builder out) {
+        var list = out.getStorePositionsBuilder()
+                .setGroupId(bytes(command.group()))
+                .setGeneration(command.generation());
+        for (StoredPosition one : command.positions()) {
+            list.addPositionsBuilder()
+                    .setPartition(wire(one.partition()))
+                    .setPosition(one.position())
+                    .setLeaderEpoch(one.leaderEpoch())
+                    .setMetadata(one.metadata());
+        }
+    }
+
+    private static StoredPosition stored(io.millrace.internal.v1.StoredPosition in) {
+        return new StoredPosition(
+                partition(in.getPartition()), in.getPosition(), in.getLeaderEpoch(), in.getMetadata());
     }
 }

@@ -1,0 +1,214 @@
+package io.millrace.replication.state.command;
+
+import static io.millrace.replication.state.command.WireValues.bytes;
+import static io.millrace.replication.state.command.WireValues.map;
+import static io.millrace.replication.state.command.WireValues.partition;
+import static io.millrace.replication.state.command.WireValues.uuid;
+import static io.millrace.replication.state.command.WireValues.wire;
+
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.internal.v1.ExecuteResponse.ResultCase;
+import io.millrace.internal.v1.ShardCommand.CommandCase;
+import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.CommandResult.Refused;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.Producer;
+import io.millrace.replication.state.ShardCommand.CreatePartitions;
+import io.millrace.replication.state.ShardCommand.DropPartitions;
+import io.millrace.replication.state.ShardCommand.ExpireProducers;
+import io.millrace.replication.state.ShardCommand.NewPartition;
+import io.millrace.replication.state.ShardCommand.PartitionTrimmed;
+import io.millrace.replication.state.ShardCommand.PartitionsCreated;
+import io.millrace.replication.state.ShardCommand.PartitionsDropped;
+import io.millrace.replication.state.ShardCommand.ProducerKey;
+import io.millrace.replication.state.ShardCommand.ProducersExpired;
+import io.millrace.replication.state.ShardCommand.TrimPartition;
+import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.row.EpochRow;
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.ProducerRow;
+import io.millrace.replication.state.row.ShardRow;
+import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRows;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Commands about partitions and their producers. */
+final class PartitionCommands {
+    static final List<CommandType<?, ?>> TYPES = List.of(
+            CommandType.of(
+                            CreatePartitions.class,
+                            CommandCase.CREATE_PARTITIONS,
+                            PartitionCommands::encodeCreate,
+                            in -> new CreatePartitions(map(
+                                    in.getCreatePartitions().getPartitionsList(),
+                                    one -> new NewPartition(
+                                            partition(one.getTopicId(), one.getNumber()),
+                                            one.getEpochBase(),
+                                            one.getFirstOffset()))),
+                            PartitionCommands::create)
+                    .forwarded(
+                            ResultCase.PARTITIONS_CREATED,
+                            (r, out) -> out.getPartitionsCreatedBuilder()
+                                    .addAllHandles(r.handles())
+                                    .setCreated(r.created()),
+                            in -> {
+                                var r = in.getPartitionsCreated();
+                                return new PartitionsCreated(r.getHandlesList(), r.getCreated());
+                            }),
+            CommandType.of(
+                            DropPartitions.class,
+                            CommandCase.DROP_PARTITIONS,
+                            (c, out) -> out.getDropPartitionsBuilder()
+                                    .setTopicId(bytes(c.topic()))
+                                    .setMaxRows(c.maxRows()),
+                            in -> decode(in.getDropPartitions()),
+                            PartitionCommands::drop)
+                    .forwarded(
+                            ResultCase.PARTITIONS_DROPPED,
+                            (r, out) -> out.getPartitionsDroppedBuilder()
+                                    .setPartitions(r.partitions())
+                                    .setBytes(r.bytes())
+                                    .setMore(r.more()),
+                            in -> {
+                                var r = in.getPartitionsDropped();
+                                return new PartitionsDropped(r.getPartitions(), r.getBytes(), r.getMore());
+                            }),
+            CommandType.of(
+                            TrimPartition.class,
+                            CommandCase.TRIM_PARTITION,
+                            (c, out) -> out.getTrimPartitionBuilder()
+                                    .setPartition(wire(c.partition()))
+                                    .setLogStart(c.logStart()),
+                            in -> {
+                                var c = in.getTrimPartition();
+                                return new TrimPartition(partition(c.getPartition()), c.getLogStart());
+                            },
+                            PartitionCommands::trim)
+                    .forwarded(
+                            ResultCase.PARTITION_TRIMMED,
+                            (r, out) -> out.getPartitionTrimmedBuilder()
+                                    .setLogStart(r.logStart())
+                                    .setRecords(r.records())
+                                    .setBytes(r.bytes()),
+                            in -> {
+                                var r = in.getPartitionTrimmed();
+                                return new PartitionTrimmed(r.getLogStart(), r.getRecords(), r.getBytes());
+                            }),
+            CommandType.of(
+                    ExpireProducers.class,
+                    CommandCase.EXPIRE_PRODUCERS,
+                    PartitionCommands::encodeExpire,
+                    in -> {
+                        var c = in.getExpireProducers();
+                        return new ExpireProducers(
+                                c.getBeforeMicros(),
+                                map(
+                                        c.getProducersList(),
+                                        one -> new ProducerKey(one.getPartition(), one.getProducerId())));
+                    },
+                    (c, context) -> expireProducers(c, context.rows())));
+
+    private PartitionCommands() {}
+
+    private static CommandResult create(CreatePartitions command, ApplyContext context) {
+        Rows rows = context.rows();
+        for (NewPartition made : command.partitions()) {
+            if (made.epochBase() < 0 || made.firstOffset() < 0) {
+                return new Refused(
+                        ErrorCode.INVALID_REQUEST, "epoch base and first offset of a partition are not negative", null);
+            }
+        }
+        List<Integer> handles = new ArrayList<>(command.partitions().size());
+        int created = 0;
+        for (NewPartition made : command.partitions()) {
+            Partition partition = PartitionRow.find(rows, made.id());
+            if (partition == null) {
+                partition = Partition.fresh(made, ShardRow.takeHandle(rows));
+                PartitionRow.create(rows, partition);
+                created++;
+            }
+            handles.add(partition.handle());
+            context.changedPartitions().accept(partition.handle());
+        }
+        return new PartitionsCreated(handles, created);
+    }
+
+    private static CommandResult drop(DropPartitions command, ApplyContext context) {
+        Rows rows = context.rows();
+        PartitionDrop drop = new PartitionDrop(rows, command.maxRows() == 0 ? Integer.MAX_VALUE : command.maxRows());
+        int gone = 0;
+        for (Partition partition : PartitionRow.ofTopic(rows, command.topic())) {
+            if (!drop.drop(partition)) {
+                // Readers lose the whole topic with any drop, and must get the remaining partitions back.
+                PartitionRow.ofTopic(rows, command.topic())
+                        .forEach(left -> context.changedPartitions().accept(left.handle()));
+                return new PartitionsDropped(gone, drop.bytes(), true);
+            }
+            gone++;
+        }
+        return new PartitionsDropped(gone, drop.bytes(), false);
+    }
+
+    private static CommandResult trim(TrimPartition command, ApplyContext context) {
+        Rows rows = context.rows();
+        Partition partition = PartitionRow.find(rows, command.partition());
+        if (partition == null) {
+            return new Refused(ErrorCode.UNKNOWN_PARTITION, "the partition is not in this shard", null);
+        }
+        context.changedPartitions().accept(partition.handle());
+        long start = command.logStart();
+        if (start > partition.logEnd()) {
+            return new Refused(
+                    ErrorCode.OFFSET_OUT_OF_RANGE,
+                    "offset " + start + " lies beyond the log end, " + partition.logEnd(),
+                    new Fault.OffsetRange(partition.logStart(), partition.logEnd(), start, start));
+        }
+        if (start <= partition.logStart()) {
+            return new PartitionTrimmed(partition.logStart(), 0, 0);
+        }
+        int handle = partition.handle();
+        ExtentRows.Dropped dropped = ExtentRows.dropBelow(rows, handle, partition.logStart(), start, Integer.MAX_VALUE);
+        EpochRow.trim(rows, handle, start);
+        PartitionRow.put(rows, partition.without(start, dropped.records(), dropped.batchBytes()));
+        return new PartitionTrimmed(start, dropped.records(), dropped.bytes());
+    }
+
+    private static CommandResult expireProducers(ExpireProducers command, Rows rows) {
+        int expired = 0;
+        for (ProducerKey key : command.producers()) {
+            Producer producer = ProducerRow.get(rows, key.partition(), key.producerId());
+            if (producer != null && producer.isIdleSince(command.beforeMicros())) {
+                ProducerRow.delete(rows, key.partition(), key.producerId());
+                expired++;
+            }
+        }
+        return new ProducersExpired(expired);
+    }
+
+    private static void encodeCreate(CreatePartitions command, io.millrace.internal.v1.ShardCommand.Builder out) {
+        var list = out.getCreatePartitionsBuilder();
+        for (NewPartition one : command.partitions()) {
+            list.addPartitionsBuilder()
+                    .setTopicId(bytes(one.id().topic()))
+                    .setNumber(one.id().number())
+                    .setEpochBase(one.epochBase())
+                    .setFirstOffset(one.firstOffset());
+        }
+    }
+
+    private static void encodeExpire(ExpireProducers command, io.millrace.internal.v1.ShardCommand.Builder out) {
+        var list = out.getExpireProducersBuilder().setBeforeMicros(command.beforeMicros());
+        for (ProducerKey one : command.producers()) {
+            list.addProducersBuilder().setPartition(one.partition()).setProducerId(one.producerId());
+        }
+    }
+
+    private static DropPartitions decode(io.millrace.internal.v1.DropPartitions in) {
+        if (in.getMaxRows() < 0) {
+            throw new UnknownEntryException("invalid maximum of " + in.getMaxRows() + " rows to delete");
+        }
+        return new DropPartitions(uuid(in.getTopicId()), in.getMaxRows());
+    }
+}

@@ -1,0 +1,153 @@
+package io.millrace.replication.state.command;
+
+import static io.millrace.replication.state.command.WireValues.bytes;
+import static io.millrace.replication.state.command.WireValues.uuid;
+
+import io.millrace.internal.v1.ExecuteResponse.ResultCase;
+import io.millrace.internal.v1.QueueCommand;
+import io.millrace.internal.v1.QueuePostponed;
+import io.millrace.internal.v1.QueuePurged;
+import io.millrace.internal.v1.QueueRewound;
+import io.millrace.internal.v1.ShardCommand.CommandCase;
+import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand.OnQueue;
+import io.millrace.replication.state.ShardCommand.QueueChanged;
+import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueChangeCodec;
+import io.millrace.replication.state.queue.QueueCommands;
+import io.millrace.replication.state.queue.QueueRecord;
+import io.millrace.replication.state.queue.QueueResult;
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.storage.Rows;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The command that changes work queues. {@link QueueCommands} applies each change to one partition. */
+final class WorkQueueCommands {
+    static final List<CommandType<?, ?>> TYPES = List.of(CommandType.of(
+                    OnQueue.class,
+                    CommandCase.QUEUE,
+                    (c, out) -> encode(c, out.getQueueBuilder()),
+                    in -> decode(in.getQueue()),
+                    (c, context) -> onQueue(c, context.timeMicros(), context.rows()))
+            .forwardedIf(
+                    c -> isForwardable(c.change()),
+                    ResultCase.QUEUE_CHANGED,
+                    (r, out) -> encodeResult(r.result(), out.getQueueChangedBuilder()),
+                    in -> new QueueChanged(decodeResult(in.getQueueChanged()))));
+
+    private WorkQueueCommands() {}
+
+    private static CommandResult onQueue(OnQueue command, long time, Rows rows) {
+        QueueResult result = new QueueResult.Unknown();
+        for (Partition partition : partitions(command, rows)) {
+            result = QueueCommands.apply(
+                    partition.handle(),
+                    command.queue(),
+                    command.change(),
+                    partition.logStart(),
+                    partition.logEnd(),
+                    time,
+                    rows);
+        }
+        return new QueueChanged(result);
+    }
+
+    private static List<Partition> partitions(OnQueue command, Rows rows) {
+        if (command.number() == OnQueue.ALL) {
+            return PartitionRow.ofTopic(rows, command.topic());
+        }
+        Partition one = PartitionRow.find(rows, new PartitionId(command.topic(), command.number()));
+        return one == null ? List.of() : List.of(one);
+    }
+
+    private static void encode(OnQueue command, QueueCommand.Builder out) {
+        out.setTopicId(bytes(command.topic())).setQueueId(bytes(command.queue()));
+        if (command.number() != OnQueue.ALL) {
+            out.setNumber(command.number());
+        }
+        QueueChangeCodec.encode(command.change(), out);
+    }
+
+    private static OnQueue decode(QueueCommand in) {
+        QueueChange change = QueueChangeCodec.decode(in);
+        if (change == null) {
+            throw new UnknownEntryException("the queue change is not supported by this version");
+        }
+        return new OnQueue(
+                uuid(in.getTopicId()), in.hasNumber() ? in.getNumber() : OnQueue.ALL, uuid(in.getQueueId()), change);
+    }
+
+    /** Whether brokers forward the change: users make such changes, and only the leader makes the others. */
+    private static boolean isForwardable(QueueChange change) {
+        return change instanceof QueueChange.Attach
+                || change instanceof QueueChange.Detach
+                || change instanceof QueueChange.Redrive
+                || change instanceof QueueChange.Rewind
+                || change instanceof QueueChange.Purge
+                || change instanceof QueueChange.Forget
+                || change instanceof QueueChange.Park
+                || change instanceof QueueChange.Postpone;
+    }
+
+    private static void encodeResult(QueueResult result, io.millrace.internal.v1.QueueChanged.Builder wire) {
+        if (result instanceof QueueResult.Attached attached) {
+            wire.setAttached(attached.created());
+        } else if (result instanceof QueueResult.Detached detached) {
+            wire.setDetached(detached.existed());
+        } else if (result instanceof QueueResult.Redriven redriven) {
+            wire.setRedriven(redriven.records());
+        } else if (result instanceof QueueResult.Rewound rewound) {
+            wire.setRewound(QueueRewound.newBuilder()
+                    .setFrom(rewound.again().from())
+                    .setTo(rewound.again().to()));
+        } else if (result instanceof QueueResult.Purged purged) {
+            wire.setPurged(QueuePurged.newBuilder().setRecords(purged.records()).setMore(purged.more()));
+        } else if (result instanceof QueueResult.Forgotten forgotten) {
+            wire.setForgotten(forgotten.records());
+        } else if (result instanceof QueueResult.Parked parked) {
+            wire.setParked(parked.changed());
+        } else if (result instanceof QueueResult.Postponed postponed) {
+            QueueRecord.State state = postponed.state();
+            wire.setPostponed(
+                    QueuePostponed.newBuilder().setDone(state == null).setState(state == null ? 0 : state.number()));
+        } else if (result instanceof QueueResult.Unknown) {
+            wire.setUnknown(true);
+        } else {
+            throw new IllegalStateException("result cannot be forwarded: " + result);
+        }
+    }
+
+    private static QueueResult decodeResult(io.millrace.internal.v1.QueueChanged wire) {
+        return switch (wire.getResultCase()) {
+            case ATTACHED -> new QueueResult.Attached(wire.getAttached());
+            case DETACHED -> new QueueResult.Detached(wire.getDetached());
+            case REDRIVEN -> new QueueResult.Redriven(wire.getRedriven());
+            case REWOUND ->
+                new QueueResult.Rewound(new QueueChange.Range(
+                        wire.getRewound().getFrom(), wire.getRewound().getTo()));
+            case PURGED ->
+                new QueueResult.Purged(
+                        wire.getPurged().getRecords(), wire.getPurged().getMore());
+            case FORGOTTEN -> new QueueResult.Forgotten(wire.getForgotten());
+            case PARKED -> new QueueResult.Parked(wire.getParked());
+            case POSTPONED -> new QueueResult.Postponed(state(wire.getPostponed()));
+            case UNKNOWN -> new QueueResult.Unknown();
+            case RESULT_NOT_SET -> throw WireValues.unknownResult();
+        };
+    }
+
+    private static QueueRecord.@Nullable State state(QueuePostponed wire) {
+        if (wire.getDone()) {
+            return null;
+        }
+        QueueRecord.State state = QueueRecord.State.of(wire.getState());
+        if (state == null) {
+            throw WireValues.unknownResult();
+        }
+        return state;
+    }
+}
