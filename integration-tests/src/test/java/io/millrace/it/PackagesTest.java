@@ -1,8 +1,9 @@
 package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
-import io.millrace.broker.BrokerCommand;
+import io.millrace.broker.command.BrokerCommand;
 import io.millrace.broker.config.ConfigLoader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,7 +69,7 @@ class PackagesTest {
 
     @Test
     void optionsOfTheServiceExist() throws IOException {
-        CommandLine broker = new CommandLine(new BrokerCommand());
+        CommandLine broker = new CommandLine(new BrokerCommand(() -> fail("not run"), config -> fail("not run")));
         assertThat(found(OPTION, 0, "systemd/millrace.service"))
                 .allSatisfy(option ->
                         assertThat(broker.getCommandSpec().findOption(option)).isNotNull());

@@ -1,9 +1,9 @@
 package io.millrace.testkit;
 
 import io.millrace.broker.Broker;
-import io.millrace.broker.Environment;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.broker.process.Environment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.millrace.amqp;
 
 import com.rabbitmq.client.ConnectionFactory;
 import io.millrace.broker.Broker;
-import io.millrace.broker.Environment;
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.broker.process.Environment;
 import io.millrace.testing.FreePorts;
 import io.millrace.time.Time;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.millrace.kafka;
 
 import io.millrace.broker.Broker;
-import io.millrace.broker.Environment;
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.broker.process.Environment;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.net.ServerSocket;

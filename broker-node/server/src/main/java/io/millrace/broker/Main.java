@@ -1,7 +1,13 @@
 package io.millrace.broker;
 
 import io.millrace.broker.cluster.Uptime;
+import io.millrace.broker.command.BrokerCommand;
+import io.millrace.broker.command.InspectCommand;
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.broker.process.Environment;
+import io.millrace.broker.process.ExitCode;
+import io.millrace.broker.process.Halt;
+import io.millrace.broker.process.OutOfMemoryExit;
 import io.millrace.output.ClosedPipeException;
 import io.millrace.output.StandardOutput;
 import io.millrace.time.Time;
@@ -20,14 +26,16 @@ import picocli.CommandLine.Command;
 @Command(
         name = "millrace-broker",
         description = "Runs and inspects a Millrace broker.",
-        mixinStandardHelpOptions = true,
-        subcommands = {BrokerCommand.class, InspectCommand.class})
+        mixinStandardHelpOptions = true)
 public final class Main {
     private Main() {}
 
     public static void main(String[] args) {
         StandardOutput out = StandardOutput.ofProcess();
-        CommandLine line = new CommandLine(new Main()).setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
+        CommandLine line = new CommandLine(new Main())
+                .addSubcommand(new BrokerCommand(Main::configLoader, config -> Broker.start(config, environment())))
+                .addSubcommand(new InspectCommand())
+                .setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
         int exitCode = line.execute(args);
         line.getOut().flush();
         System.exit(exitCode == ExitCode.STOPPED.number() && !hasArrived(out) ? ExitCode.BUG.number() : exitCode);
@@ -47,7 +55,7 @@ public final class Main {
     }
 
     /** Returns the environment of this process. */
-    static Environment environment() {
+    private static Environment environment() {
         bridgeLogging();
         OutOfMemoryExit.install();
         RandomGenerator random = () -> ThreadLocalRandom.current().nextLong();
@@ -68,7 +76,7 @@ public final class Main {
                 () -> Uptime.read(Path.of("/proc")));
     }
 
-    static ConfigLoader configLoader() {
+    private static ConfigLoader configLoader() {
         Runtime runtime = Runtime.getRuntime();
         return new ConfigLoader(runtime.availableProcessors(), runtime.maxMemory());
     }

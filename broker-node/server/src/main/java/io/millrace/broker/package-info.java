@@ -1,4 +1,4 @@
-/** The broker process: its settings, its components, and its start and stop. */
+/** The entry points of a broker: {@code Main} for a process of its own, {@code Broker} for embedding. */
 @NullMarked
 package io.millrace.broker;
 

@@ -6,6 +6,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.broker.process.Environment;
 import io.millrace.time.Time;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.CreateTopicRequest;

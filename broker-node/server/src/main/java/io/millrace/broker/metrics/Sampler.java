@@ -1,0 +1,258 @@
+package io.millrace.broker.metrics;
+
+import io.millrace.broker.group.GroupWatch;
+import io.millrace.broker.group.GroupWatch.TopicLag;
+import io.millrace.broker.metadata.topic.TopicSizes;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.ops.History;
+import io.millrace.broker.ops.History.Name;
+import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.ops.Metrics.Labelled;
+import io.millrace.broker.queue.admin.QueueSizes;
+import io.millrace.error.FaultException;
+import io.millrace.time.Time;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Samples metrics that are not counted continuously: the lag of groups, and the sizes of topics and queues. They go
+ * into the metrics, for the {@value #MAX_OF_A_KIND} largest of each kind, and with other figures into the history.
+ * Runs on one thread.
+ */
+public final class Sampler {
+    private static final Logger LOG = LoggerFactory.getLogger(Sampler.class);
+
+    private static final int MAX_OF_A_KIND = 1_000;
+    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /**
+     * Minimum pause after a sample, in multiples of its duration. So sampling takes at most a twentieth of the time,
+     * for any number of partitions.
+     */
+    private static final int REST = 20;
+
+    private final GroupWatch groups;
+    private final TopicSizes topics;
+    private final QueueSizes queues;
+    private final Metrics metrics;
+    private final History history;
+    private final Time time;
+    private final LongSupplier nanos;
+
+    private final Consumer<List<Labelled>> lagRecords;
+    private final Consumer<List<Labelled>> lagBytes;
+    private final Consumer<List<Labelled>> lagSeconds;
+    private final Consumer<List<Labelled>> topicRecords;
+    private final Consumer<List<Labelled>> topicBytes;
+    private final Consumer<List<Labelled>> topicAppended;
+    private final Consumer<List<Labelled>> queuePending;
+    private final Consumer<List<Labelled>> queueDead;
+
+    private final Map<Name, Double> totals = new HashMap<>();
+    private List<TopicLag> lags = List.of();
+    private List<TopicSizes.Size> topicSizes = List.of();
+    private Map<QualifiedName, Double> topicRates = Map.of();
+    private List<QueueSizes.Size> queueSizes = List.of();
+    private long lastNanos;
+    private long lastLookNanos;
+    private long restUntilNanos;
+
+    public Sampler(
+            GroupWatch groups,
+            TopicSizes topics,
+            QueueSizes queues,
+            Metrics metrics,
+            History history,
+            Time time,
+            LongSupplier nanos) {
+        this.groups = groups;
+        this.topics = topics;
+        this.queues = queues;
+        this.metrics = metrics;
+        this.history = history;
+        this.time = time;
+        this.nanos = nanos;
+        this.lastNanos = nanos.getAsLong();
+        this.lastLookNanos = lastNanos;
+        this.restUntilNanos = lastNanos;
+        lagRecords = metrics.gauges("millrace.group.lag.records", "Records that the group has not committed yet");
+        lagBytes =
+                metrics.gauges("millrace.group.lag.bytes", "Their bytes, by the mean size of the partition's records");
+        lagSeconds = metrics.gauges("millrace.group.lag.seconds", "How long ago the oldest of them was written");
+        topicRecords = metrics.gauges("millrace.topic.records", "Records stored, of partitions led here");
+        topicBytes = metrics.gauges("millrace.topic.bytes", "Bytes stored of one replica, of partitions led here");
+        topicAppended = metrics.gauges(
+                "millrace.topic.appended.records", "Records appended since the start, to partitions led here");
+        queuePending = metrics.gauges("millrace.queue.pending.messages", "Messages not done, of partitions led here");
+        queueDead = metrics.gauges("millrace.queue.dead.messages", "Messages that lie aside, of partitions led here");
+    }
+
+    public void start(ScheduledExecutorService timers) {
+        var unused = timers.scheduleWithFixedDelay(this::round, 1_000, History.STEP.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private void round() {
+        try {
+            long now = nanos.getAsLong();
+            if (now - restUntilNanos >= 0) {
+                ask(now);
+                long end = nanos.getAsLong();
+                restUntilNanos = end + REST * (end - now);
+                tell();
+            }
+            history.take(time.millis(), figures(now));
+            lastNanos = now;
+        } catch (RuntimeException e) {
+            LOG.error("Figures could not be taken; it is tried again", e);
+        }
+    }
+
+    private void ask(long now) {
+        lags = orElse(() -> groups.look(now + ANSWER_NANOS), lags);
+        List<TopicSizes.Size> sizesBefore = topicSizes;
+        topicSizes = orElse(topics::look, topicSizes);
+        topicRates = rates(sizesBefore, topicSizes, (now - lastLookNanos) / 1e9);
+        lastLookNanos = now;
+        queueSizes = orElse(queues::look, queueSizes);
+    }
+
+    private static Map<QualifiedName, Double> rates(
+            List<TopicSizes.Size> before, List<TopicSizes.Size> after, double seconds) {
+        Map<QualifiedName, Long> appended = new HashMap<>();
+        before.forEach(size -> appended.put(size.topic(), size.appended()));
+        Map<QualifiedName, Double> rates = new HashMap<>();
+        after.forEach(size -> {
+            long more = size.appended() - appended.getOrDefault(size.topic(), size.appended());
+            rates.put(size.topic(), Math.max(0, more / seconds));
+        });
+        return rates;
+    }
+
+    /** Returns the previous value where a shard does not answer now. */
+    private static <T> T orElse(Supplier<T> look, T before) {
+        try {
+            return look.get();
+        } catch (FaultException e) {
+            LOG.debug("Some figures stay as they were: {}", e.getMessage());
+            return before;
+        }
+    }
+
+    private void tell() {
+        List<TopicLag> behind = largest(lags, TopicLag::records);
+        lagRecords.accept(ofGroups(behind, TopicLag::records));
+        lagBytes.accept(ofGroups(behind, TopicLag::bytes));
+        lagSeconds.accept(ofGroups(behind, lag -> lag.millis() / 1e3));
+        List<TopicSizes.Size> large = largest(topicSizes, TopicSizes.Size::bytes);
+        topicRecords.accept(ofTopics(large, TopicSizes.Size::records));
+        topicBytes.accept(ofTopics(large, TopicSizes.Size::bytes));
+        topicAppended.accept(ofTopics(large, TopicSizes.Size::appended));
+        List<QueueSizes.Size> longest = largest(queueSizes, size -> size.dead() + size.pending());
+        queuePending.accept(ofQueues(longest, QueueSizes.Size::pending));
+        queueDead.accept(ofQueues(longest, QueueSizes.Size::dead));
+    }
+
+    private static <T> List<T> largest(List<T> all, ToDoubleFunction<T> size) {
+        return all.stream()
+                .sorted(Comparator.comparingDouble(size).reversed())
+                .limit(MAX_OF_A_KIND)
+                .toList();
+    }
+
+    private static List<Labelled> ofGroups(List<TopicLag> some, ToDoubleFunction<TopicLag> value) {
+        return some.stream()
+                .map(one -> labelled(
+                        one.group().namespace(),
+                        Map.of("group", one.group().name(), "topic", one.topic()),
+                        value.applyAsDouble(one)))
+                .toList();
+    }
+
+    private static List<Labelled> ofTopics(List<TopicSizes.Size> some, ToDoubleFunction<TopicSizes.Size> value) {
+        return some.stream()
+                .map(one -> labelled(
+                        one.topic().namespace(), Map.of("topic", one.topic().name()), value.applyAsDouble(one)))
+                .toList();
+    }
+
+    private static List<Labelled> ofQueues(List<QueueSizes.Size> some, ToDoubleFunction<QueueSizes.Size> value) {
+        return some.stream()
+                .map(one -> labelled(
+                        one.queue().namespace(), Map.of("queue", one.queue().name()), value.applyAsDouble(one)))
+                .toList();
+    }
+
+    /** Series of the default namespace have no label for it. Kubernetes adds its own label {@code namespace}. */
+    private static Labelled labelled(Namespace namespace, Map<String, String> labels, double value) {
+        Map<String, String> all = new HashMap<>(labels);
+        if (!namespace.isDefault()) {
+            all.put("millrace_namespace", namespace.name());
+        }
+        return new Labelled(all, value);
+    }
+
+    private Map<Name, Double> figures(long now) {
+        Map<Name, Double> figures = new HashMap<>();
+        own(figures, now);
+        for (TopicLag lag : lags) {
+            figures.merge(new Name("group.lag.records", lag.group()), (double) lag.records(), Double::sum);
+            figures.merge(new Name("group.lag.bytes", lag.group()), (double) lag.bytes(), Double::sum);
+            figures.merge(new Name("group.lag.seconds", lag.group()), lag.millis() / 1e3, Math::max);
+        }
+        for (QueueSizes.Size size : queueSizes) {
+            figures.put(new Name("queue.pending.messages", size.queue()), (double) size.pending());
+            figures.put(new Name("queue.dead.messages", size.queue()), (double) size.dead());
+        }
+        for (TopicSizes.Size size : topicSizes) {
+            figures.put(new Name("topic.records", size.topic()), (double) size.records());
+            figures.put(new Name("topic.bytes", size.topic()), (double) size.bytes());
+        }
+        figures.put(
+                of("records.per.second"),
+                topicRates.values().stream().mapToDouble(Double::doubleValue).sum());
+        topicRates.forEach((topic, rate) -> figures.put(new Name("topic.appended.records.per.second", topic), rate));
+        return figures;
+    }
+
+    /** Adds the figures of the broker itself. */
+    private void own(Map<Name, Double> figures, long now) {
+        figures.put(of("broker.cpu.part"), metrics.value("process.cpu.usage"));
+        figures.put(of("machine.cpu.part"), metrics.value("system.cpu.usage"));
+        figures.put(of("broker.heap.bytes"), metrics.value("jvm.memory.used", "area", "heap"));
+        figures.put(of("broker.heap.max.bytes"), metrics.value("jvm.memory.max", "area", "heap"));
+        figures.put(of("disk.usable.bytes"), metrics.value("millrace.disk.usable.bytes"));
+        figures.put(of("disk.total.bytes"), metrics.value("disk.total"));
+        figures.put(of("disk.full"), metrics.value("millrace.disk.full"));
+        double[] forces = metrics.recentForces().takeQuantiles(0.5, 0.99);
+        figures.put(of("broker.force.p50.seconds"), forces[0]);
+        figures.put(of("broker.force.p99.seconds"), forces[1]);
+        figures.put(of("broker.stalls"), (double) groups.stalls() + metrics.value("millrace.queue.stalls"));
+        Name appended = of("broker.appended.bytes.per.second");
+        figures.put(appended, rate(appended, metrics.value("millrace.shard.appended.bytes"), now));
+        Name read = of("broker.read.bytes.per.second");
+        figures.put(read, rate(read, metrics.value("millrace.fetch.bytes"), now));
+    }
+
+    private static Name of(String figure) {
+        return Name.ofBroker(figure);
+    }
+
+    /** Returns the rate since the last sample; NaN: there is no earlier sample. */
+    private double rate(Name name, double total, long now) {
+        Double before = totals.put(name, total);
+        return before == null || now <= lastNanos
+                ? Double.NaN
+                : Math.max(0, total - before) * TimeUnit.SECONDS.toNanos(1) / (now - lastNanos);
+    }
+}

@@ -1,0 +1,45 @@
+package io.millrace.broker.process;
+
+import io.millrace.storage.FailStop;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Halts the process. {@link Runtime#halt} alone may never return: it lets native libraries clean up, and RocksDB then
+ * waits for threads that a hanging disk may block for ever. So a shell is started that kills the process if it still
+ * runs a little later. The shell detects the end of the process by its standard input, which ends with the process. So
+ * it cannot kill another process that has the same id.
+ */
+public final class Halt implements FailStop {
+    private static final Logger LOG = LoggerFactory.getLogger(Halt.class);
+    private static final int PATIENCE_SECONDS = 5;
+
+    /** Maximum time to start the shell: the disk that hangs may contain the shell's own files. */
+    private static final long SHELL_MILLIS = TimeUnit.SECONDS.toMillis(1);
+
+    @Override
+    public void fail(String what, Throwable cause) {
+        LOG.error("HALT: durability cannot be promised any more: {}", what, cause);
+        Thread killer = new Thread(Halt::killLater, "killer");
+        killer.setDaemon(true);
+        killer.start();
+        try {
+            killer.join(SHELL_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        Runtime.getRuntime().halt(ExitCode.HALTED.number());
+    }
+
+    private static void killLater() {
+        String wait = "timeout " + PATIENCE_SECONDS + " cat";
+        String kill = "kill -9 " + ProcessHandle.current().pid();
+        try {
+            Process unused = new ProcessBuilder("sh", "-c", wait + " || " + kill).start();
+        } catch (IOException e) {
+            LOG.warn("The process may not end: no command can be started to kill it", e);
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.access.Access;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.config.Security;
+import io.millrace.broker.login.AccessAdmin;
+import io.millrace.broker.login.AdminToken;
+import io.millrace.broker.login.AuditLines;
+import io.millrace.broker.login.AuditLog;
+import io.millrace.broker.login.ClientLogins;
+import io.millrace.broker.login.Logins;
+import io.millrace.broker.login.PasswordChecks;
+import io.millrace.broker.login.QueueStorage;
+import io.millrace.broker.login.ScramUsers;
+import io.millrace.broker.login.UnreadyClients;
+import io.millrace.broker.metadata.image.CertificateChanges;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.replica.MetadataView;
+import io.millrace.broker.metrics.BrokerMetrics;
+import io.millrace.time.Time;
+import java.security.SecureRandom;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** The part of the core that authenticates and authorizes clients, and writes the audit log. */
+record Authentication(Logins logins, ClientLogins clientLogins, UnreadyClients unready) {
+    static Authentication build(
+            Host host, MetadataShard metadata, PasswordChecks passwords, ScheduledExecutorService timers) {
+        BrokerConfig config = Security.resolved(host.config(), host.tls().level());
+        MetadataView view = host.view();
+        Time time = host.environment().time();
+        SecureRandom secrets = new SecureRandom();
+        AuditLines lines = new AuditLines(host.directory().root(), config.audit());
+        AuditLog audit = new AuditLog(host.brokerId(), time, lines);
+        var unused = timers.scheduleWithFixedDelay(audit::writeRepeats, 1, 1, TimeUnit.SECONDS);
+        UnreadyClients unready = new UnreadyClients(config.tls().security(), time);
+        Access access =
+                new Access(() -> view.image().access(), new QueueStorage(view::image)::queues, unready.counting(audit));
+        AccessAdmin admin = new AccessAdmin(metadata, time, secrets);
+        Logins logins = new Logins(
+                config.tls().security(),
+                access,
+                AdminToken.create(secrets),
+                admin,
+                passwords,
+                audit,
+                time,
+                config.oidc());
+        ClientLogins clientLogins = new ClientLogins(
+                logins,
+                () -> view.image().access(),
+                passwords,
+                admin::cluster,
+                new ScramUsers(metadata),
+                audit,
+                host.pendingLogins(),
+                time,
+                secrets);
+        BrokerMetrics.authentication(host.metrics(), lines, logins, unready);
+
+        Runnable revoke = () -> host.tls().peers().revoke(CertificateChanges.revoked(view.image()));
+        host.changes().onMetadata(revoke);
+        revoke.run();
+        return new Authentication(logins, clientLogins, unready);
+    }
+}

@@ -1,0 +1,265 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.clean.Erasures;
+import io.millrace.broker.clean.OwnErasures;
+import io.millrace.broker.cluster.AtLeader;
+import io.millrace.broker.cluster.FullDisks;
+import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.cluster.SilentBrokers;
+import io.millrace.broker.cluster.WallClocks;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.copy.CopySources;
+import io.millrace.broker.copy.ReplicaCopies;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.forward.Leaders;
+import io.millrace.broker.host.DataDirectory;
+import io.millrace.broker.host.OpenShards;
+import io.millrace.broker.lifecycle.NamedThreads;
+import io.millrace.broker.lifecycle.StartedParts;
+import io.millrace.broker.member.ActiveMember;
+import io.millrace.broker.member.Membership;
+import io.millrace.broker.member.OwnReplicas;
+import io.millrace.broker.member.PeerReplicas;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metrics.BrokerMetrics;
+import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.repair.OtherReplicas;
+import io.millrace.broker.verify.ReplicaCheck;
+import io.millrace.broker.verify.Verification;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.internal.v1.MetadataEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The role of a broker in a cluster. Thread safe. */
+final class ClusterMember implements ClusterRole {
+    private static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration HAND_OVER_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration ERASED_TIMEOUT = Duration.ofSeconds(5);
+    private static final int PEER_THREADS = 16;
+
+    private final Host host;
+    private final Membership membership;
+    private final OwnReplicas own;
+    private final ReplicaCopies copies;
+
+    /** Set by {@link #activate}. Storage maintenance and the core run before that, and use it through this role. */
+    private volatile @Nullable ActiveMember active;
+
+    private ClusterMember(Host host, Membership membership, OwnReplicas own, ReplicaCopies copies) {
+        this.host = host;
+        this.membership = membership;
+        this.own = own;
+        this.copies = copies;
+    }
+
+    static ClusterMember join(Host host, ShardOpening opening) {
+        BrokerConfig config = host.config();
+        StartedParts parts = host.parts();
+        DataDirectory directory = host.directory();
+        ExecutorService calls = parts.pool("peer-calls", PEER_THREADS);
+        Membership membership = parts.add(
+                "membership", Membership.begin(config, directory, host.view(), host.tls(), host.nanos(), calls));
+        host.changes().onLeadership(membership::leadershipChanged);
+        StuckReplicas stuck = new StuckReplicas(parts.pool("mending", 1));
+        OpenShards shards = opening.open(
+                membership.shardIds(directory),
+                membership.replicated(directory, stuck, opening.retained(membership.shardCount())));
+        stuck.opened(shards);
+        ReplicaCopies copies = parts.add(
+                "copies",
+                ReplicaCopies.start(
+                        shards,
+                        new CopySources(host.brokerId(), membership.leaders(), membership.peers()),
+                        config.copies().rate(),
+                        config.storage().diskReserveBytes(),
+                        host.nanos(),
+                        new NamedThreads("copies")));
+        BrokerMetrics.copies(host.metrics(), copies, shards);
+        stuck.copying(copies);
+        directory.begun();
+        membership.opened(shards);
+        return new ClusterMember(host, membership, opening.own(shards, copies::state), copies);
+    }
+
+    @Override
+    public OwnReplicas own() {
+        return own;
+    }
+
+    @Override
+    public Peer peer() {
+        return membership.self();
+    }
+
+    @Override
+    public boolean isCurrent() {
+        ActiveMember member = active;
+        return member != null && member.isCurrent();
+    }
+
+    @Override
+    public OtherReplicas otherReplicas() {
+        return new PeerReplicas(host.brokerId(), host.view()::image, membership.leaders(), membership.peers());
+    }
+
+    @Override
+    public WallClocks clocks() {
+        return membership.clocks();
+    }
+
+    @Override
+    public void publishTime(long wallMillis, long steadyMillis) {
+        membership.sayTime(wallMillis, steadyMillis);
+    }
+
+    @Override
+    public FullDisks fullDisks() {
+        return membership.fullDisks();
+    }
+
+    @Override
+    public Routes routes() {
+        return Routes.inCluster(
+                host.brokerId(), own::leadership, membership.leaders(), host.view()::image, this::isCurrent);
+    }
+
+    @Override
+    public MetadataShard metadata() {
+        return MetadataShard.inCluster(
+                host.view(),
+                this::changeAsLeader,
+                host.brokerId(),
+                new AtLeader(membership.leaders(), host.nanos()),
+                membership.peers(),
+                CoreParts.METADATA_TIMEOUT,
+                host.nanos());
+    }
+
+    private MetadataChange changeAsLeader(MetadataEntry.Builder entry) {
+        ActiveMember member = active;
+        if (member == null) {
+            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/0", "The broker is starting. Try again.")
+                    .asException();
+        }
+        return member.change(entry);
+    }
+
+    @Override
+    public ShardCommands commands(Partitions partitions) {
+        return ShardCommands.inCluster(
+                partitions,
+                host.config().limits().groups(),
+                host.nanos(),
+                host.brokerId(),
+                new AtLeader(membership.leaders(), host.nanos()),
+                membership.peers());
+    }
+
+    @Override
+    public Verification.Replicas replicaChecks(ReplicaCheck local) {
+        return (broker, request, sink) -> {
+            if (broker == host.brokerId()) {
+                local.run(request, sink);
+            } else {
+                membership.peers().check(broker, request, sink);
+            }
+        };
+    }
+
+    @Override
+    public Erasures.Replicas erasures(OwnErasures local) {
+        return (broker, shard) -> broker == host.brokerId()
+                ? local.erasedTo(shard)
+                : membership.peers().erasedTo(broker, shard, host.nanos().getAsLong() + ERASED_TIMEOUT.toNanos());
+    }
+
+    @Override
+    public Active activate(CoreParts built) {
+        Core core = built.core();
+        StartedParts parts = host.parts();
+        Forwarding forwarding = parts.add("forwarding", forwarding(core.partitions()));
+        BrokerMetrics.forwarded(host.metrics(), forwarding.traffic());
+        ExecutorService requests = parts.pool("peer-asks", PEER_THREADS);
+        ScheduledExecutorService checks = parts.timers("looks");
+        ActiveMember member = parts.add(
+                "member",
+                new ActiveMember(
+                        membership,
+                        own,
+                        copies,
+                        host.view(),
+                        core.metadata(),
+                        built.commands(),
+                        core.groups().led(),
+                        built.replicaCheck(),
+                        host.nanos(),
+                        requests));
+        active = member;
+        host.changes().onMetadata(member::metadataAdvanced);
+        // The metadata received so far caused no notification. Without this call there would be no streams to brokers
+        // that joined after the cluster was formed.
+        member.metadataAdvanced();
+        member.start(checks, core.appends().space()::isFull);
+        BrokerMetrics.members(host.metrics(), membership, own.shards());
+        return new Running(member, core.metadata(), forwarding, membership.silentBrokers(), parts);
+    }
+
+    private Forwarding forwarding(Partitions partitions) {
+        BrokerConfig.Limits limits = host.config().limits();
+        Leaders leaders = new Leaders(
+                host.brokerId(),
+                partitions,
+                Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()),
+                limits.maxCallsPerConnection(),
+                membership.tls(),
+                null);
+        membership.silentBrokers().listen(leaders::silent);
+        return new Forwarding(host.brokerId(), leaders, host.nanos());
+    }
+
+    private record Running(
+            ActiveMember member,
+            MetadataShard metadata,
+            Forwarding forwarding,
+            SilentBrokers silentBrokers,
+            StartedParts parts)
+            implements Active {
+        @Override
+        public ClusterHealth health() {
+            return member.health();
+        }
+
+        @Override
+        public boolean isReady(int shard) {
+            return member.isReady(shard);
+        }
+
+        @Override
+        public List<String> unreadyReasons() {
+            return member.reasons();
+        }
+
+        @Override
+        public void register(BrokerEntry entry, Consumer<Fault> onRefusal) {
+            member.register(metadata, entry, REGISTRATION_TIMEOUT, onRefusal);
+        }
+
+        @Override
+        public void serving() {
+            member.serving();
+            parts.onStop("leadership", () -> member.handOver(HAND_OVER_TIMEOUT));
+        }
+    }
+}

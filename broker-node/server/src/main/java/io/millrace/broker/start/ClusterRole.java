@@ -1,0 +1,100 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.clean.Erasures;
+import io.millrace.broker.clean.OwnErasures;
+import io.millrace.broker.cluster.FullDisks;
+import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.cluster.SilentBrokers;
+import io.millrace.broker.cluster.WallClocks;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.member.OwnReplicas;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metrics.BrokerMetrics;
+import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.repair.OtherReplicas;
+import io.millrace.broker.verify.ReplicaCheck;
+import io.millrace.broker.verify.Verification;
+import io.millrace.error.Fault;
+import io.millrace.storage.index.IndexMemory;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Everything in which a {@link Standalone} broker differs from a {@link ClusterMember}. A role has open shards from its
+ * creation, and becomes {@link Active} once the core is built.
+ */
+public sealed interface ClusterRole permits Standalone, ClusterMember {
+    /** Joins the cluster, if one is configured, and opens the shards. Joining has no timeout. */
+    static ClusterRole open(Host host) {
+        IndexMemory memory = host.parts().add("index memory", IndexMemory.small());
+        BrokerMetrics.indexes(host.metrics(), memory);
+        ShardOpening shards = new ShardOpening(host, memory);
+        return host.config().peers().isStandalone() ? Standalone.open(host, shards) : ClusterMember.join(host, shards);
+    }
+
+    OwnReplicas own();
+
+    /** Returns how other brokers reach this one; null for a standalone broker. */
+    @Nullable
+    Peer peer();
+
+    /** Whether this broker has the newest metadata. Until it has, the metadata must not cause any deletion. */
+    boolean isCurrent();
+
+    OtherReplicas otherReplicas();
+
+    /** Returns the wall clocks of the other brokers. */
+    WallClocks clocks();
+
+    /** Sends this broker's clocks to the other brokers. */
+    void publishTime(long wallMillis, long steadyMillis);
+
+    FullDisks fullDisks();
+
+    Routes routes();
+
+    MetadataShard metadata();
+
+    ShardCommands commands(Partitions partitions);
+
+    /** Returns the check of any broker's replicas, given that of this broker's. */
+    Verification.Replicas replicaChecks(ReplicaCheck local);
+
+    /** Returns the progress of erasures on any broker, given that on this broker. */
+    Erasures.Replicas erasures(OwnErasures local);
+
+    /** Starts the role's work. A standalone broker blocks until it leads its shards. */
+    Active activate(CoreParts core);
+
+    /** A role whose broker has a core. */
+    interface Active {
+        ClusterHealth health();
+
+        /** Returns the forwarding of client calls to other brokers; null for a standalone broker. */
+        @Nullable
+        Forwarding forwarding();
+
+        SilentBrokers silentBrokers();
+
+        /** Whether the replica of this shard can serve. */
+        boolean isReady(int shard);
+
+        /** Returns why the broker is not ready, apart from quarantined shards. */
+        List<String> unreadyReasons();
+
+        /**
+         * Registers this broker in the metadata. A member waits for a limited time, then continues in the background.
+         *
+         * @param onRefusal called if the cluster rejects or removes this broker after this method has returned
+         */
+        void register(BrokerEntry entry, Consumer<Fault> onRefusal);
+
+        /** Called when the broker begins to serve clients. */
+        void serving();
+    }
+}

@@ -1,0 +1,214 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.clean.Erasures;
+import io.millrace.broker.clean.OwnErasures;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.group.GroupCoordinator;
+import io.millrace.broker.group.GroupCore;
+import io.millrace.broker.host.OpenShards;
+import io.millrace.broker.host.ShardTimes;
+import io.millrace.broker.lifecycle.Changes;
+import io.millrace.broker.lifecycle.StartedParts;
+import io.millrace.broker.login.PasswordChecks;
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.replica.MetadataView;
+import io.millrace.broker.metadata.replica.ProducerIds;
+import io.millrace.broker.metadata.replica.SharedChanges;
+import io.millrace.broker.metadata.routing.Groups;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.topic.NamespaceAdmin;
+import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.metrics.BrokerMetrics;
+import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.process.Environment;
+import io.millrace.broker.produce.Appends;
+import io.millrace.broker.produce.DiskSpace;
+import io.millrace.broker.produce.JointRecords;
+import io.millrace.broker.produce.PlainRecords;
+import io.millrace.broker.produce.ValidationThreads;
+import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.admin.DeadLetters;
+import io.millrace.broker.queue.admin.QueueAdmin;
+import io.millrace.broker.queue.admin.QueueCore;
+import io.millrace.broker.queue.admin.QueueDeclares;
+import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.verify.ReplicaCheck;
+import io.millrace.broker.verify.Verification;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The step that builds the core, with what later steps share with it.
+ *
+ * @param calls runs calls of clients that block
+ * @param readers reads records for clients
+ */
+public record CoreParts(
+        Core core,
+        ShardCommands commands,
+        ReplicaCheck replicaCheck,
+        ExecutorService calls,
+        ExecutorService readers,
+        ScheduledExecutorService timers) {
+    static final Duration METADATA_TIMEOUT = Duration.ofSeconds(15);
+
+    private static final int CALL_THREADS = 16;
+    private static final int READER_THREADS = 4;
+    private static final int CHECK_THREADS = 10;
+    private static final int GROUP_THREADS = 16;
+    private static final int DECLARE_THREADS = 4;
+
+    public static CoreParts build(Host host, ClusterRole role) {
+        BrokerConfig config = host.config();
+        Environment environment = host.environment();
+        StartedParts parts = host.parts();
+        MetadataView view = host.view();
+        Metrics metrics = host.metrics();
+        OpenShards shards = role.own().shards();
+        LongSupplier nanos = environment.nanos();
+        BrokerConfig.Limits limits = config.limits();
+
+        ExecutorService calls = parts.pool("calls", CALL_THREADS);
+        ExecutorService readers = parts.pool("reads", READER_THREADS);
+        ScheduledExecutorService timers = parts.timers("timers");
+        followClocks(host, role, timers);
+        ExecutorService checks = parts.pool("checks", CHECK_THREADS);
+        ValidationThreads validation = ValidationThreads.start(parts::pool);
+        ScheduledExecutorService groupThread = parts.stateThread("groups", environment.time());
+        ExecutorService groupCalls = parts.pool("group-calls", GROUP_THREADS);
+        ScheduledExecutorService queueThread = parts.stateThread("queues", environment.time());
+        PasswordChecks passwords = new PasswordChecks(parts.timers("passwords"));
+        ExecutorService declares = parts.pool("declares", DECLARE_THREADS);
+
+        Admission admission = admission(host, timers);
+        Partitions partitions = new Partitions(view::image, shards::shard, role.routes());
+        MetadataShard shared = role.metadata();
+        ShardCommands toShards = role.commands(partitions);
+        Topics topics = new Topics(
+                shared,
+                partitions,
+                toShards,
+                new Topics.Limits(
+                        config.defaults().partitions(),
+                        config.defaults().isPlacedByModulo() ? Placement.MODULO : Placement.RANGES,
+                        limits.maxPartitionsPerTopic(),
+                        limits.partitions(),
+                        limits.maxBatchBytes()),
+                host.topicConfigs(),
+                environment.random(),
+                nanos);
+        Appends appends = new Appends(
+                partitions,
+                topics,
+                diskSpace(host),
+                role.fullDisks(),
+                validation,
+                environment.time(),
+                nanos,
+                metrics.times("millrace.produce", "From a batch's arrival to its acknowledgement"));
+        PlainRecords plain = new PlainRecords(partitions, topics, appends, environment.time(), nanos);
+        QueueAdmin queues = new QueueAdmin(shared, partitions, toShards, environment.random(), nanos);
+        RecordLoader loader = new RecordLoader(admission, readers);
+        Groups groups = new Groups(partitions, toShards, environment.random());
+        Fetches fetches = new Fetches(partitions, groups, nanos, readers, timers, BrokerMetrics.reads(metrics));
+        GroupCore grouped = GroupCore.of(
+                partitions,
+                groups,
+                fetches,
+                toShards,
+                groupThread,
+                groupCalls,
+                limits.bytesInFlight(),
+                environment.time(),
+                nanos,
+                environment.random());
+        QueueDispatch dispatch = new QueueDispatch(partitions, queueThread, loader, environment.time(), nanos);
+        ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
+        OwnErasures erasures = new OwnErasures(shards, nanos);
+        Authentication authentication = Authentication.build(host, shared, passwords, timers);
+        Core core = new Core(
+                shared,
+                partitions,
+                new NamespaceAdmin(shared, partitions),
+                topics,
+                new ProducerIds(shared),
+                appends,
+                plain,
+                new JointRecords(partitions, topics, groups, appends, environment.time(), nanos),
+                fetches,
+                grouped,
+                new QueueCore(
+                        queues,
+                        new QueueDeclares(topics, queues, new SharedChanges(shared, declares), declares),
+                        dispatch,
+                        new DeadLetters(queues, partitions, loader, plain, nanos),
+                        loader),
+                admission,
+                new Verification(
+                        view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
+                new Erasures(view::image, toShards, erasures, role.erasures(erasures), environment.time(), nanos),
+                authentication.logins(),
+                authentication.clientLogins(),
+                authentication.unready());
+        BrokerMetrics.core(metrics, core, role.own());
+        follow(host.changes(), grouped.coordinator(), shards);
+        follow(host.changes(), dispatch);
+        return new CoreParts(core, toShards, replicaCheck, calls, readers, timers);
+    }
+
+    /** Advances the shard time after a period in which no broker ran. */
+    private static void followClocks(Host host, ClusterRole role, ScheduledExecutorService timers) {
+        ShardTimes times = new ShardTimes(
+                host.brokerId(),
+                role.own().shards(),
+                host.view()::image,
+                role.clocks(),
+                host.environment().time(),
+                host.environment().uptime(),
+                host.directory(),
+                role::publishTime);
+        times.look(); // before any queue delivers
+        var unused = timers.scheduleWithFixedDelay(times::look, 1, 1, TimeUnit.SECONDS);
+        BrokerMetrics.clocks(host.metrics(), times);
+    }
+
+    private static Admission admission(Host host, ScheduledExecutorService timers) {
+        BrokerConfig.Limits limits = host.config().limits();
+        // An eighth of the heap for each of the two lanes, if limits.bytes-in-flight has its default.
+        long queueBytes = limits.bytesInFlight() * 5 / 4;
+        Admission admission = new Admission(limits.bytesInFlight(), queueBytes, limits.stallTime());
+        long tick = Admission.TICK.toMillis();
+        var unused = timers.scheduleWithFixedDelay(admission::tick, tick, tick, TimeUnit.MILLISECONDS);
+        return admission;
+    }
+
+    private static DiskSpace diskSpace(Host host) {
+        return new DiskSpace(
+                () -> host.environment()
+                        .usableBytes()
+                        .applyAsLong(host.directory().root()),
+                host.config().storage().diskReserveBytes(),
+                host.brokerId(),
+                host.nanos());
+    }
+
+    /** Makes groups follow leadership and metadata from now on. Both may have changed before. */
+    private static void follow(Changes changes, GroupCoordinator groups, OpenShards shards) {
+        changes.onMetadata(groups::metadataChanged); // first: a group that starts reads the metadata once
+        changes.onLeadership((shard, leadership) -> groups.leadershipChanged(shard));
+        shards.ids().forEach(groups::leadershipChanged);
+    }
+
+    private static void follow(Changes changes, QueueDispatch queues) {
+        changes.onLeadership((shard, leadership) -> queues.changed());
+        changes.onMetadata(queues::changed);
+    }
+}

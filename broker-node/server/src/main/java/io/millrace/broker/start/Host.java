@@ -1,0 +1,160 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.host.DataDirectory;
+import io.millrace.broker.host.DirectoryAccess;
+import io.millrace.broker.host.Opening;
+import io.millrace.broker.lifecycle.Changes;
+import io.millrace.broker.lifecycle.StartedParts;
+import io.millrace.broker.member.SecurityChoice;
+import io.millrace.broker.metadata.image.TopicRetention;
+import io.millrace.broker.metadata.replica.MetadataView;
+import io.millrace.broker.metadata.topic.TopicConfigs;
+import io.millrace.broker.metrics.BrokerMetrics;
+import io.millrace.broker.net.ConnectionBudget;
+import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.PendingLogins;
+import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.ops.MetricsVisitors;
+import io.millrace.broker.ops.OpsServer;
+import io.millrace.broker.ops.Readiness;
+import io.millrace.broker.process.Environment;
+import io.millrace.broker.tls.BrokerTls;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The first step of a start: the data directory, TLS, and the HTTP port, which reports the progress of the later steps.
+ * It also carries what all steps share.
+ *
+ * @param parts each step adds what it starts, so that the broker stops in reverse order
+ * @param opening progress of opening the shards
+ * @param view of the metadata; empty until the shards are open
+ */
+public record Host(
+        BrokerConfig config,
+        Environment environment,
+        StartedParts parts,
+        DataDirectory directory,
+        Metrics metrics,
+        BrokerTls tls,
+        ConnectionBudget connectionBudget,
+        PendingLogins pendingLogins,
+        Opening opening,
+        Readiness readiness,
+        OpsServer ops,
+        Changes changes,
+        MetadataView view,
+        TopicConfigs topicConfigs) {
+    private static final long CERTIFICATE_CHECK_SECONDS = 10;
+
+    public static Host open(BrokerConfig config, Environment environment, StartedParts parts) {
+        DataDirectory directory = parts.add("data directory", openDirectory(config, environment));
+        checkMode(directory, config.peers().isStandalone());
+        Metrics metrics = parts.add("metrics", new Metrics());
+        SecurityLevel level =
+                new SecurityChoice(config, directory).initial(environment.time().instant());
+        BrokerTls tls = BrokerTls.open(config, level, environment.time());
+        if (tls.isOn()) {
+            watchCertificates(tls, !config.peers().isStandalone(), parts.timers("certificate"));
+            BrokerMetrics.tls(metrics, tls, environment.time());
+        }
+        PendingLogins pendingLogins = new PendingLogins(config.limits().connectionsWithoutLogin(), tls::isRequired);
+        BrokerMetrics.pendingLogins(metrics, pendingLogins);
+        ConnectionBudget budget = ConnectionBudget.ofProcess();
+        Opening opening = new Opening();
+        Readiness readiness = new Readiness(opening::state);
+        OpsServer ops = parts.add(
+                "http",
+                OpsServer.start(
+                        new InetSocketAddress(config.listen().host(), config.httpPort()),
+                        connectionLimit("HTTP", config, budget, environment),
+                        pendingLogins,
+                        metrics::scrape,
+                        readiness,
+                        new MetricsVisitors(List.of(config.listen().reachedAt())),
+                        tls));
+        Changes changes = new Changes();
+        return new Host(
+                config,
+                environment,
+                parts,
+                directory,
+                metrics,
+                tls,
+                budget,
+                pendingLogins,
+                opening,
+                readiness,
+                ops,
+                changes,
+                new MetadataView(changes::metadataAdvanced),
+                new TopicConfigs(
+                        config.limits().maxBatchBytes(),
+                        TopicRetention.defaults(
+                                config.defaults().retentionTime(),
+                                config.defaults().retentionBytes())));
+    }
+
+    private static DataDirectory openDirectory(BrokerConfig config, Environment environment) {
+        DirectoryAccess.narrow(config.dataDirectory());
+        return DataDirectory.open(
+                config.dataDirectory(),
+                config.cluster().id(),
+                config.cluster().brokerId(),
+                config.storage().shards(),
+                environment.pid(),
+                environment.random());
+    }
+
+    /** A data directory belongs either to a standalone broker or to a cluster member, and that never changes. */
+    private static void checkMode(DataDirectory directory, boolean isStandalone) {
+        if (directory.formation() != null && isStandalone) {
+            throw Fault.of(
+                            ErrorCode.INVALID_CONFIG,
+                            directory.root().toString(),
+                            "The data directory is of a member of cluster "
+                                    + directory.identity().clusterId() + ", and cluster.seeds is empty. Set it.")
+                    .asException();
+        }
+        if (directory.formation() == null && directory.hadShards() && !isStandalone) {
+            throw Fault.of(
+                            ErrorCode.WRONG_CLUSTER,
+                            directory.root().toString(),
+                            "The data directory is of a standalone broker: it cannot become a member of a"
+                                    + " cluster. Leave cluster.seeds out, or choose an empty directory (--data).")
+                    .asException();
+        }
+    }
+
+    private static void watchCertificates(BrokerTls tls, boolean isMember, ScheduledExecutorService timers) {
+        var unused = timers.scheduleWithFixedDelay(
+                () -> tls.refresh(isMember), CERTIFICATE_CHECK_SECONDS, CERTIFICATE_CHECK_SECONDS, TimeUnit.SECONDS);
+        var unusedEnds = timers.scheduleWithFixedDelay(tls.peers()::endRevoked, 1, 1, TimeUnit.SECONDS);
+    }
+
+    int brokerId() {
+        return config.cluster().brokerId();
+    }
+
+    LongSupplier nanos() {
+        return environment.nanos();
+    }
+
+    ConnectionLimit connectionLimit(String port) {
+        return connectionLimit(port, config, connectionBudget, environment);
+    }
+
+    private static ConnectionLimit connectionLimit(
+            String port, BrokerConfig config, ConnectionBudget budget, Environment environment) {
+        BrokerConfig.Limits limits = config.limits();
+        return new ConnectionLimit(
+                port, limits.connections(), limits.connectionsPerAddress(), budget, environment.nanos());
+    }
+}

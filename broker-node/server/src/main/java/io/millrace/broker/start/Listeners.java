@@ -1,0 +1,234 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.admin.BrokerChanges;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.config.Security;
+import io.millrace.broker.config.Setting;
+import io.millrace.broker.config.Settings;
+import io.millrace.broker.console.BrokerChannels;
+import io.millrace.broker.console.Console;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.frontend.FrontEnd;
+import io.millrace.broker.frontend.FrontEndContext;
+import io.millrace.broker.frontend.FrontEndFactory;
+import io.millrace.broker.frontend.OpenPort;
+import io.millrace.broker.group.GroupWatch;
+import io.millrace.broker.host.OpenShards;
+import io.millrace.broker.login.AdminToken;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.topic.TopicSizes;
+import io.millrace.broker.metrics.BrokerMetrics;
+import io.millrace.broker.metrics.Sampler;
+import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.ops.BuildVersion;
+import io.millrace.broker.ops.History;
+import io.millrace.broker.ops.Readiness;
+import io.millrace.broker.process.Environment;
+import io.millrace.broker.queue.admin.QueueSizes;
+import io.millrace.broker.rpc.GrpcServer;
+import io.millrace.broker.rpc.call.GrpcSettings;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.ServiceLoader;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The step that opens the broker to clients: gRPC, the console, and the front ends of other modules.
+ *
+ * @param ports gRPC, HTTP, and then those of the front ends
+ * @param entry the addresses that this broker registers in the metadata
+ */
+public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry) {
+    private static final int ADMISSION_THREADS = 4;
+    private static final int CONSOLE_THREADS = 6;
+
+    public static Listeners open(Host host, ClusterRole role, CoreParts built, ClusterRole.Active active) {
+        BrokerConfig.Listen listen = host.config().listen();
+        Core core = built.core();
+        History history = new History();
+        GrpcServer grpc = startGrpc(host, built, active, history);
+        core.logins()
+                .writeLocal(
+                        host.directory().root(),
+                        AdminToken.address(listen.host(), grpc.port()),
+                        host.tls().authorities());
+        host.ops()
+                .monitors(call -> core.logins()
+                        .isAllowed(
+                                call.header("Authorization"),
+                                call.remote().getAddress(),
+                                Operation.MONITOR,
+                                Resource.CLUSTER));
+        host.ops().others(console(host, grpc));
+
+        List<OpenPort> ports = new ArrayList<>();
+        ports.add(new OpenPort("grpc", listen.host(), grpc.port()));
+        ports.add(new OpenPort("http", listen.host(), host.ops().port()));
+        List<BrokerEntry.Listener> advertised = new ArrayList<>();
+        for (FrontEnd frontEnd : startFrontEnds(host, built, active)) {
+            ports.addAll(frontEnd.ports());
+            advertised.addAll(frontEnd.listeners());
+        }
+        sample(host, core, history);
+        // Set last, so that a script that waits for /readyz finds every port open and the admin token written.
+        host.readiness().by(() -> readiness(role.own().shards(), active));
+        BrokerEntry entry = BrokerEntry.of(
+                        host.brokerId(),
+                        role.own().incarnation(),
+                        host.config().cluster().rack(),
+                        listen.reachedAt(),
+                        advertisedPort(listen, grpc),
+                        role.peer())
+                .requiring(host.tls().level())
+                .with(advertised);
+        return new Listeners(grpc, List.copyOf(ports), entry);
+    }
+
+    private static int advertisedPort(BrokerConfig.Listen listen, GrpcServer grpc) {
+        return listen.advertisedPort() == 0 ? grpc.port() : listen.advertisedPort();
+    }
+
+    /** Returns how to log in for the first time; null if the broker requires no login, or has users. */
+    public @Nullable String firstLogin(Host host) {
+        BrokerConfig config = host.config();
+        return host.tls().isRequired() && host.view().image().access().users().isEmpty()
+                ? FirstLogin.text(
+                        config.dataDirectory(),
+                        host.tls().authorities(),
+                        config.listen().reachedAt(),
+                        advertisedPort(config.listen(), grpc))
+                : null;
+    }
+
+    private static GrpcServer startGrpc(Host host, CoreParts built, ClusterRole.Active active, History history) {
+        BrokerConfig config = host.config();
+        BrokerConfig.Limits limits = config.limits();
+        Environment environment = host.environment();
+        ConnectionLimit connections = host.connectionLimit("gRPC");
+        GrpcServer grpc = GrpcServer.start(
+                built.core(),
+                new GrpcSettings(
+                        new InetSocketAddress(
+                                config.listen().host(), config.listen().port()),
+                        host.tls().grpc(),
+                        connections,
+                        host.pendingLogins(),
+                        active.forwarding(),
+                        host.brokerId(),
+                        BuildVersion.text(),
+                        limits.maxBatchBytes(),
+                        limits.maxResponseBytes(),
+                        limits.bytesInFlight() / 4,
+                        limits.maxCallsPerConnection(),
+                        config.defaults().requestTimeout(),
+                        limits.stallTime(),
+                        environment.nanos(),
+                        environment.time(),
+                        environment.random(),
+                        active.health(),
+                        new BrokerChanges(built.core().metadata(), active.health()),
+                        history,
+                        built.calls(),
+                        built.readers(),
+                        host.parts().pool("admissions", ADMISSION_THREADS),
+                        built.timers()));
+        host.parts().onStop("grpc", () -> grpc.stop(config.stopGrace()));
+        BrokerMetrics.clients(host.metrics(), grpc, connections, host.connectionBudget());
+        return grpc;
+    }
+
+    private static Console console(Host host, GrpcServer grpc) {
+        BrokerConfig.Listen listen = host.config().listen();
+        InetSocketAddress bound = new InetSocketAddress(listen.host(), grpc.port());
+        InetAddress address = bound.getAddress();
+        boolean isWildcard = address != null && address.isAnyLocalAddress();
+        BrokerChannels channels = host.parts()
+                .add(
+                        "console's connections",
+                        new BrokerChannels(
+                                host.brokerId(),
+                                isWildcard
+                                        ? new InetSocketAddress(InetAddress.getLoopbackAddress(), grpc.port())
+                                        : bound,
+                                host.view()::image,
+                                host.tls().peers()));
+        return new Console(
+                grpc.methods(), channels, listen.consoleHosts(), host.parts().pool("console", CONSOLE_THREADS));
+    }
+
+    /** Starts the front ends of other modules that the configuration enables. */
+    private static List<FrontEnd> startFrontEnds(Host host, CoreParts built, ClusterRole.Active active) {
+        BrokerConfig config = Security.resolved(host.config(), host.tls().level());
+        FrontEndContext context = new FrontEndContext(
+                active.health(),
+                active.silentBrokers(),
+                host.metrics(),
+                host.tls(),
+                host::connectionLimit,
+                built.calls(),
+                built.readers(),
+                built.timers(),
+                host.nanos());
+        // An upgrade alone must not take the default port from a Kafka on the same machine.
+        boolean skipsKafka =
+                !config.kafka().port().isRequired() && host.view().image().formats() < Formats.THIRD;
+        List<FrontEnd> frontEnds = new ArrayList<>();
+        Set<Setting<?>> installed = new HashSet<>();
+        for (FrontEndFactory factory : ServiceLoader.load(FrontEndFactory.class)) {
+            installed.add(factory.port());
+            if (factory.isWanted(config) && !(skipsKafka && factory.port().equals(Settings.KAFKA_PORT))) {
+                FrontEnd started = factory.start(config, built.core(), context);
+                host.parts().onStop("front-end", () -> started.stop(config.stopGrace()));
+                frontEnds.add(started);
+            }
+        }
+        if (config.kafka().port().isRequired() && !installed.contains(Settings.KAFKA_PORT)) {
+            throw notInstalled(Settings.KAFKA_PORT, "Kafka").asException();
+        }
+        if (config.amqp().port().isRequired() && !installed.contains(Settings.AMQP_PORT)) {
+            throw notInstalled(Settings.AMQP_PORT, "RabbitMQ").asException();
+        }
+        return frontEnds;
+    }
+
+    private static Fault notInstalled(Setting<Integer> port, String clients) {
+        return Fault.of(
+                ErrorCode.INVALID_CONFIG,
+                port.key(),
+                port.key() + " is set, but the listener for " + clients
+                        + " is not installed: its jar is missing from lib. Install the complete release, or leave "
+                        + port.key() + " out.");
+    }
+
+    private static void sample(Host host, Core core, History history) {
+        GroupWatch groups = new GroupWatch(core.groups().look());
+        BrokerMetrics.stalls(host.metrics(), groups, core.queues().dispatch());
+        host.metrics().disk(host.config().dataDirectory());
+        new Sampler(
+                        groups,
+                        new TopicSizes(core.partitions()),
+                        new QueueSizes(core.queues().admin(), host.brokerId()),
+                        host.metrics(),
+                        history,
+                        host.environment().time(),
+                        host.nanos())
+                .start(host.parts().timers("samples"));
+    }
+
+    private static Readiness.State readiness(OpenShards shards, ClusterRole.Active active) {
+        List<String> reasons = new ArrayList<>();
+        shards.quarantined().forEach((id, why) -> reasons.add("shard/" + id + " is quarantined: " + why));
+        reasons.addAll(active.unreadyReasons());
+        int ready = (int) shards.ids().stream().filter(active::isReady).count();
+        return new Readiness.State(ready, shards.ids().size(), 0, reasons);
+    }
+}

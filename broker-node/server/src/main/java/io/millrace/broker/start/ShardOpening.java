@@ -1,0 +1,140 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.host.DataDirectory;
+import io.millrace.broker.host.DirectoryAccess;
+import io.millrace.broker.host.OpenShards;
+import io.millrace.broker.host.StartRoom;
+import io.millrace.broker.lifecycle.Changes;
+import io.millrace.broker.member.OwnReplicas;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.replica.MetadataMachine;
+import io.millrace.broker.metadata.replica.MetadataReplica;
+import io.millrace.broker.ops.CopyState;
+import io.millrace.broker.process.Environment;
+import io.millrace.replication.Leadership;
+import io.millrace.replication.ShardConfig;
+import io.millrace.replication.ShardListener;
+import io.millrace.replication.ratis.RatisConfig;
+import io.millrace.storage.index.IndexConfig;
+import io.millrace.storage.index.IndexMemory;
+import java.util.SortedSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Opens the shards of a broker and registers their metrics. */
+final class ShardOpening {
+    /** Heap that an entry of a Raft log uses once it is no longer among the newest. */
+    private static final int ENTRY_BYTES = 250;
+
+    private static final int HEAP_PART = 8;
+
+    private final Host host;
+    private final IndexMemory memory;
+    private volatile @Nullable OpenShards opened;
+
+    ShardOpening(Host host, IndexMemory memory) {
+        this.host = host;
+        this.memory = memory;
+    }
+
+    /**
+     * Opens the shards. Blocks until the disk has space for a start, and each shard is open or quarantined. Faults of
+     * {@link OpenShards#open}.
+     *
+     * @param replicated null for a standalone broker
+     */
+    OpenShards open(SortedSet<Integer> ids, OpenShards.@Nullable Replicated replicated) {
+        DataDirectory directory = host.directory();
+        new StartRoom(host.environment().usableBytes(), duration -> TimeUnit.NANOSECONDS.sleep(duration.toNanos()))
+                .await(directory.root(), host.opening());
+        OpenShards shards =
+                OpenShards.open(directory, memory, settings(), replicated, ids, new MetadataMachine.Events() {
+                    @Override
+                    public void changed(ClusterImage image) {
+                        host.view().offer(image);
+                    }
+
+                    @Override
+                    public void leadershipChanged(Leadership leadership) {
+                        host.changes().leadershipChanged(ShardEntry.METADATA_SHARD, leadership);
+                    }
+                });
+        host.parts().add("shards", shards);
+        host.parts().onStop("http", host.ops()); // before the shards: it reports their metrics
+        opened = shards;
+        shards.ids().stream()
+                .filter(id -> shards.shard(id) == null) // shards that opened have one
+                .forEach(this::quarantineMetric);
+        MetadataReplica metadata = shards.metadata();
+        if (metadata != null) {
+            host.view().offer(metadata.image());
+        }
+        DirectoryAccess.narrowFolders(directory.root());
+        return shards;
+    }
+
+    OwnReplicas own(OpenShards shards, IntFunction<CopyState> copies) {
+        return new OwnReplicas(
+                shards,
+                host.directory().identity().incarnation(),
+                copies,
+                host.tls().peers()::beginMillis);
+    }
+
+    /**
+     * Limits the Raft log entries that are retained for replicas that are behind. The retained entries of all shards
+     * together use at most their part of the heap.
+     *
+     * @param shards maximum number of shards with a replica here
+     */
+    RatisConfig.Retained retained(int shards) {
+        long most = Runtime.getRuntime().maxMemory() / HEAP_PART / ENTRY_BYTES / shards;
+        return new RatisConfig.Retained(
+                Math.max(1, Math.min(host.config().copies().retainedEntries(), most)),
+                host.config().copies().retainedBytes());
+    }
+
+    private OpenShards.Settings settings() {
+        Environment environment = host.environment();
+        return new OpenShards.Settings(
+                Math.toIntExact(host.config().storage().segmentBytes()),
+                // Chunks of the tail are outside the heap; with little memory there are few chunks.
+                (int) Math.min(
+                        64L << 20, Math.max(16L << 20, host.config().limits().bytesInFlight() / 2)),
+                ShardConfig.DEFAULT,
+                IndexConfig.DEFAULT,
+                environment.time(),
+                environment.nanos(),
+                CoreParts.METADATA_TIMEOUT,
+                environment.failStop(),
+                id -> host.topicConfigs().retention(host.view().image().topic(id)),
+                this::listener,
+                host.opening());
+    }
+
+    /** Returns the listener for a shard that is opened, for the first time or again. */
+    private ShardListener listener(int id) {
+        host.metrics().shard(id, () -> {
+            OpenShards shards = opened;
+            return shards == null ? null : shards.shard(id);
+        });
+        quarantineMetric(id);
+        Changes changes = host.changes();
+        return host.metrics()
+                .listener(id, leadership -> changes.leadershipChanged(id, leadership), changes::messagesDied);
+    }
+
+    private void quarantineMetric(int id) {
+        host.metrics()
+                .shardGauge(
+                        "millrace.shard.quarantined",
+                        "1 where the shard is out of use here because it is damaged",
+                        id,
+                        () -> {
+                            OpenShards shards = opened;
+                            return shards != null && shards.quarantined().containsKey(id) ? 1 : 0;
+                        });
+    }
+}

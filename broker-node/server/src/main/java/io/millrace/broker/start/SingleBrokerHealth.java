@@ -1,0 +1,35 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.member.OwnReplicas;
+import io.millrace.broker.ops.BrokerStatus;
+import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.ReplicaState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The health of a standalone broker, which only checks itself. */
+record SingleBrokerHealth(int self, OwnReplicas own) implements ClusterHealth {
+    @Override
+    public View look() {
+        BrokerStatus status = own.status();
+        List<String> problems = new ArrayList<>();
+        for (ReplicaState state : status.replicas()) {
+            if (!state.quarantined().isEmpty()) {
+                problems.add("Shard " + state.shard() + " is out of use: " + state.quarantined());
+            } else if (state.damagedExtents() > 0) {
+                problems.add("Shard " + state.shard() + " has " + state.damagedExtents()
+                        + " damaged extents; their offsets answer CORRUPT.");
+            } else if (!state.leading()) {
+                problems.add("Shard " + state.shard() + " has no leader.");
+            }
+        }
+        return new View(true, Set.of(self), Map.of(self, status), List.of(), problems);
+    }
+
+    @Override
+    public View glance() {
+        return look();
+    }
+}

@@ -1,0 +1,48 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.clean.Compactions;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.host.OpenShards;
+import io.millrace.broker.host.Upkeep;
+import io.millrace.broker.lifecycle.NamedThreads;
+import io.millrace.broker.lifecycle.StartedParts;
+import io.millrace.broker.metrics.BrokerMetrics;
+import io.millrace.broker.repair.Repairs;
+import io.millrace.broker.repair.Scrub;
+import io.millrace.time.Time;
+import java.util.function.LongSupplier;
+
+/** The step that starts checkpoints, segment rewriting, repair, the scrub and compaction, each on its own thread. */
+public final class StorageMaintenance {
+    private StorageMaintenance() {}
+
+    public static void start(Host host, ClusterRole role) {
+        BrokerConfig.Storage storage = host.config().storage();
+        StartedParts parts = host.parts();
+        OpenShards shards = role.own().shards();
+        Time time = host.environment().time();
+        LongSupplier nanos = host.nanos();
+        // Rewriting may use half of the disk reserve: it frees more than it uses, and a full disk must not stop it.
+        Upkeep.Settings upkeep = new Upkeep.Settings(
+                storage.diskReserveBytes() / 2,
+                storage.rewriteRate(),
+                host.config().limits().producerExpiry());
+        parts.add("upkeep", Upkeep.start(shards, upkeep, role::isCurrent, time, nanos, new NamedThreads("upkeep")));
+        parts.add("repairs", Repairs.start(shards::shards, role.otherReplicas(), nanos, new NamedThreads("repairs")));
+        Scrub.Settings scrubbing = new Scrub.Settings(storage.scrubRate(), storage.scrubInterval());
+        Scrub scrub =
+                parts.add("scrub", Scrub.start(shards::shards, scrubbing, time, nanos, new NamedThreads("scrub")));
+        BrokerMetrics.scrub(host.metrics(), scrub);
+        Compactions compactions = parts.add(
+                "compactions",
+                Compactions.start(
+                        host.view()::image,
+                        role::isCurrent,
+                        shards::shard,
+                        storage.rewriteRate(),
+                        time,
+                        nanos,
+                        new NamedThreads("compactions")));
+        BrokerMetrics.compactions(host.metrics(), compactions);
+    }
+}
