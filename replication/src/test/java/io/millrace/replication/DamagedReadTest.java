@@ -10,9 +10,10 @@ import io.millrace.error.FaultException;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.local.LocalReplicatedLog.Hook;
 import io.millrace.storage.Extent;
-import io.millrace.storage.LogPosition;
 import io.millrace.storage.ShardLog;
 import io.millrace.testing.Seeds;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,7 +38,10 @@ class DamagedReadTest {
                         directory.resolve(Long.toString(seed)),
                         ShardRig.UNPACED,
                         made -> made.local(Hook.NONE),
-                        log -> flipping[0] = new FlippingLog(log))
+                        log -> {
+                            flipping[0] = new FlippingLog(log);
+                            return flipping[0].proxy();
+                        })
                 .withPartitions(P0)) {
             List<Long> batchStarts = new ArrayList<>();
             List<CompletableFuture<Appended>> appends = new ArrayList<>();
@@ -93,7 +97,7 @@ class DamagedReadTest {
     }
 
     /** A shard log with one wrong bit, counted over the payload bytes in the order in which they were appended. */
-    private static final class FlippingLog implements ShardLog {
+    private static final class FlippingLog {
         private record Placed(Extent extent, long from) {}
 
         private final ShardLog log;
@@ -115,16 +119,31 @@ class DamagedReadTest {
             bit = mask;
         }
 
-        @Override
-        public Extent append(long term, long raftIndex, int payloadCrc, List<ByteBuffer> payload) {
-            Extent extent = log.append(term, raftIndex, payloadCrc, payload);
-            appended.add(new Placed(extent, bytes));
-            bytes += extent.length();
-            return extent;
+        ShardLog proxy() {
+            return (ShardLog) Proxy.newProxyInstance(
+                    ShardLog.class.getClassLoader(), new Class<?>[] {ShardLog.class}, (proxy, method, arguments) -> {
+                        try {
+                            if (method.getName().startsWith("read")) {
+                                read((Extent) arguments[0], (int) arguments[1], (ByteBuffer) arguments[2]);
+                                return null;
+                            }
+                            Object result = method.invoke(log, arguments);
+                            if (method.getName().equals("append")) {
+                                appended((Extent) result);
+                            }
+                            return result;
+                        } catch (InvocationTargetException e) {
+                            throw e.getCause();
+                        }
+                    });
         }
 
-        @Override
-        public void read(Extent extent, int offset, ByteBuffer into) {
+        private void appended(Extent extent) {
+            appended.add(new Placed(extent, bytes));
+            bytes += extent.length();
+        }
+
+        private void read(Extent extent, int offset, ByteBuffer into) {
             int start = into.position();
             Extent sought = extent.slice(offset, into.remaining());
             log.read(extent, offset, into);
@@ -136,51 +155,6 @@ class DamagedReadTest {
                 int at = start + wrong.position() - sought.position();
                 into.put(at, (byte) (into.get(at) ^ bit));
             }
-        }
-
-        @Override
-        public void flush() {
-            log.flush();
-        }
-
-        @Override
-        public void forget(long raftIndex) {
-            log.forget(raftIndex);
-        }
-
-        @Override
-        public @Nullable Frame find(long term, long raftIndex) {
-            return log.find(term, raftIndex);
-        }
-
-        @Override
-        public void applied(long raftIndex) {
-            log.applied(raftIndex);
-        }
-
-        @Override
-        public LogPosition end() {
-            return log.end();
-        }
-
-        @Override
-        public boolean damaged() {
-            return log.damaged();
-        }
-
-        @Override
-        public List<SegmentInfo> segments() {
-            return log.segments();
-        }
-
-        @Override
-        public void delete(int file) {
-            log.delete(file);
-        }
-
-        @Override
-        public void close() {
-            log.close();
         }
     }
 }

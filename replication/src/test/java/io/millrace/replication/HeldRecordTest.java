@@ -18,7 +18,7 @@ import io.millrace.replication.state.queue.QueueChange.Lease;
 import io.millrace.replication.state.queue.QueueChange.Settle;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
 import io.millrace.replication.state.queue.RecordFacts;
-import io.millrace.storage.ShardLog.SegmentInfo;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.clean.Pace;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

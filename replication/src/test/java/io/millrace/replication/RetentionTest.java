@@ -14,7 +14,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand.PartitionTrimmed;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
-import io.millrace.storage.ShardLog.SegmentInfo;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.clean.Pace;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,9 +3,10 @@ package io.millrace.storage.clean;
 import io.millrace.storage.Family;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
+import io.millrace.storage.SegmentMaintenance;
+import io.millrace.storage.SegmentMaintenance.LastFiles;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.LastFiles;
-import io.millrace.storage.ShardLog.SegmentInfo;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.FileRow;
 import io.millrace.storage.index.FileRows;
@@ -34,7 +35,7 @@ public final class DeadBytes {
     private static final byte VERSION = 1;
     private static final int SIZE = 1 + 8 + 4 + 4;
 
-    private final ShardLog log;
+    private final SegmentMaintenance log;
     private final PartitionIndex index;
     private volatile @Nullable Order order;
     private volatile long carriedOut = -1;
@@ -48,7 +49,7 @@ public final class DeadBytes {
         }
     }
 
-    public DeadBytes(ShardLog log, PartitionIndex index) {
+    public DeadBytes(SegmentMaintenance log, PartitionIndex index) {
         this.log = log;
         this.index = index;
         try (PartitionIndex.View view = index.view()) {

@@ -3,8 +3,9 @@ package io.millrace.storage.clean;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
+import io.millrace.storage.SegmentMaintenance;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.SegmentInfo;
 import io.millrace.storage.index.FileRow;
 import io.millrace.storage.index.FileRows;
 import java.util.HashMap;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread at a time calls {@link #clean}; the apply thread calls {@link #forgetDeleted}.
  */
 public final class DeadFileCleaner {
-    private final ShardLog log;
+    private final SegmentMaintenance log;
     private final PartitionIndex index;
     /** Deleted files that still have a row. */
     private volatile Set<Integer> gone = Set.of();
@@ -46,7 +47,7 @@ public final class DeadFileCleaner {
      */
     private final Map<Integer, Long> seenDead = new HashMap<>();
 
-    public DeadFileCleaner(ShardLog log, PartitionIndex index) {
+    public DeadFileCleaner(SegmentMaintenance log, PartitionIndex index) {
         this.log = log;
         this.index = index;
     }

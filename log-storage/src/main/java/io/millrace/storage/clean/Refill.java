@@ -1,8 +1,8 @@
 package io.millrace.storage.clean;
 
 import io.millrace.storage.PartitionIndex;
-import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.MovedExtents;
+import io.millrace.storage.SegmentMaintenance;
+import io.millrace.storage.SegmentMaintenance.MovedExtents;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.clean.Relocation.Move;
 import io.millrace.storage.index.ExtentRow;
@@ -24,7 +24,7 @@ public final class Refill {
     private final PartitionIndex index;
     private final Relocation relocation;
 
-    public Refill(ShardLog log, PartitionIndex index, RowChanges changes) {
+    public Refill(SegmentMaintenance log, PartitionIndex index, RowChanges changes) {
         this.index = index;
         this.relocation = new Relocation(log, changes);
     }

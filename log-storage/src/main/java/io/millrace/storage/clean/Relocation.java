@@ -1,8 +1,8 @@
 package io.millrace.storage.clean;
 
 import io.millrace.storage.Extent;
-import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.MovedExtents;
+import io.millrace.storage.SegmentMaintenance;
+import io.millrace.storage.SegmentMaintenance.MovedExtents;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.FileRow;
@@ -16,7 +16,7 @@ import java.util.Set;
  * extents, and {@link #finish} makes the file durable. It then updates each row, but only if the row has not changed
  * since the copy. If a crash occurs before this update is durable in the index, the rows are unchanged.
  */
-record Relocation(ShardLog log, RowChanges changes) {
+record Relocation(SegmentMaintenance log, RowChanges changes) {
     /** Maximum rows in one transaction. A transaction blocks applies while it runs, some milliseconds. */
     private static final int ROWS_AT_ONCE = 500;
 

@@ -4,9 +4,10 @@ import io.millrace.storage.AppliedMark;
 import io.millrace.storage.Extent;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
+import io.millrace.storage.SegmentMaintenance;
+import io.millrace.storage.SegmentMaintenance.MovedExtents;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.MovedExtents;
-import io.millrace.storage.ShardLog.SegmentInfo;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.clean.Relocation.Move;
 import io.millrace.storage.clean.RewritePolicy.Candidate;
@@ -56,7 +57,7 @@ public final class Rewriter {
     /** Upper estimate for the frame headers, the file header and the footer. */
     private static final long OVERHEAD_BYTES = MAX_EXTENTS * 128L + (64 << 10);
 
-    private final ShardLog log;
+    private final SegmentMaintenance log;
     private final PartitionIndex index;
     private final SoundReads reads;
     private final Relocation relocation;
@@ -70,12 +71,13 @@ public final class Rewriter {
     private volatile int scatteredFiles;
     private volatile int damagedFiles;
 
-    Rewriter(ShardLog log, PartitionIndex index, SoundReads reads, RowChanges changes) {
+    Rewriter(SegmentMaintenance log, PartitionIndex index, SoundReads reads, RowChanges changes) {
         this(log, index, reads, changes, new DeadBytes(log, index));
     }
 
     /** @param dead reports which files must be removed in any case */
-    public Rewriter(ShardLog log, PartitionIndex index, SoundReads reads, RowChanges changes, DeadBytes dead) {
+    public Rewriter(
+            SegmentMaintenance log, PartitionIndex index, SoundReads reads, RowChanges changes, DeadBytes dead) {
         this.log = log;
         this.index = index;
         this.reads = reads;

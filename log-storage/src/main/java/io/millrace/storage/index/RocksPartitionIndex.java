@@ -32,7 +32,6 @@ final class RocksPartitionIndex implements PartitionIndex {
     private final RocksStore store;
     private final FailStop failStop;
     private final WriteBatch batch = new WriteBatch();
-    private final RowCache cache = new RowCache();
     private final AtomicBoolean failed = new AtomicBoolean();
     private final Object flushing = new Object();
     private volatile AppliedMark applied;
@@ -63,7 +62,7 @@ final class RocksPartitionIndex implements PartitionIndex {
         }
         checkWritable();
         RocksSource source = store.latest();
-        OverlayTransaction transaction = new OverlayTransaction(cache.over(source), new OverlayTransaction.Owner() {
+        OverlayTransaction transaction = new OverlayTransaction(source, new OverlayTransaction.Owner() {
             @Override
             public void checkOpen() {
                 // The store itself rejects reads and the commit.
@@ -191,7 +190,6 @@ final class RocksPartitionIndex implements PartitionIndex {
         } catch (RocksDBException e) {
             throw fail(RocksErrors.of("Writing the index", e));
         }
-        changes.forEach(cache);
         applied = mark;
         commitsDone = number;
     }

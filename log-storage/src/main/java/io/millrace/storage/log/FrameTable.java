@@ -1,6 +1,6 @@
 package io.millrace.storage.log;
 
-import io.millrace.storage.ShardLog.Frame;
+import io.millrace.storage.FrameLog.Frame;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

@@ -3,9 +3,9 @@ package io.millrace.storage.log;
 import static io.millrace.storage.StorageException.Kind.CORRUPT;
 
 import io.millrace.storage.Extent;
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.Frame;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FileOps;
 import io.millrace.storage.file.LogFile;

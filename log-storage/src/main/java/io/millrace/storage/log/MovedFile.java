@@ -1,7 +1,7 @@
 package io.millrace.storage.log;
 
 import io.millrace.storage.Extent;
-import io.millrace.storage.ShardLog.MovedExtents;
+import io.millrace.storage.SegmentMaintenance.MovedExtents;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FileOps;
 import io.millrace.storage.file.LogFile;

@@ -5,8 +5,8 @@ import static io.millrace.storage.StorageException.Kind.CORRUPT;
 import static io.millrace.storage.StorageException.Kind.GONE;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.SegmentInfo;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FileOps;
 import io.millrace.storage.file.LogFile;

@@ -2,9 +2,9 @@ package io.millrace.storage.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.storage.Extent;
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LentBytes;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog.Frame;
 import io.millrace.storage.file.AlignedBuffers;
 import io.millrace.storage.file.FileOps;
 import java.nio.ByteBuffer;

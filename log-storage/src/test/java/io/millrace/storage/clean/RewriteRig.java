@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.Extent;
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.PartitionIndex.Transaction;
 import io.millrace.storage.PartitionIndex.View;
 import io.millrace.storage.Rows;
-import io.millrace.storage.ShardLog.Frame;
-import io.millrace.storage.ShardLog.SegmentInfo;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FaultyFileOps;
 import io.millrace.storage.index.ExtentRow;

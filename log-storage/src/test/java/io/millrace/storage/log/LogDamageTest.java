@@ -2,8 +2,8 @@ package io.millrace.storage.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog.Frame;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.file.FaultyFileOps;

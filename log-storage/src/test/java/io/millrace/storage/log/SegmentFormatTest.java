@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.storage.Extent;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog.MovedExtents;
+import io.millrace.storage.SegmentMaintenance.MovedExtents;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.file.FaultyFileOps;

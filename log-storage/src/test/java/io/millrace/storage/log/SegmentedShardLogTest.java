@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.storage.Extent;
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LentBytes;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog.Frame;
-import io.millrace.storage.ShardLog.SegmentInfo;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.file.FileOps;

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.storage.Extent;
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog.Frame;
-import io.millrace.storage.ShardLog.SegmentInfo;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.file.FaultyFileOps;

@@ -2,8 +2,8 @@ package io.millrace.replication.checkpoint;
 
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.PartitionIndex;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.SegmentInfo;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.file.FileOps;

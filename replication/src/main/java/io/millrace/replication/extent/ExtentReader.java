@@ -7,7 +7,7 @@ import io.millrace.record.BatchValidator;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.row.EpochRow;
-import io.millrace.storage.ShardLog;
+import io.millrace.storage.ExtentSource;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
@@ -42,11 +42,11 @@ public final class ExtentReader {
 
     /** The source of an extent's bytes. */
     interface Bytes {
-        /** As {@link ShardLog#read}. */
+        /** As {@link ExtentSource#read}. */
         void read(int offset, ByteBuffer target);
     }
 
-    public ExtentReader(ShardLog shardLog, ExtentRow row, List<EpochStart> epochs) {
+    public ExtentReader(ExtentSource shardLog, ExtentRow row, List<EpochStart> epochs) {
         this((offset, target) -> shardLog.read(row.extent(), offset, target), row, epochs);
     }
 

@@ -1,7 +1,7 @@
 package io.millrace.replication.extent;
 
 import io.millrace.storage.Extent;
-import io.millrace.storage.ShardLog;
+import io.millrace.storage.ExtentSource;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
@@ -14,7 +14,7 @@ import java.util.List;
 public final class JoinedReads {
     private static final int MAX_BYTES = 256 << 10;
 
-    private final ShardLog shardLog;
+    private final ExtentSource source;
     private final List<ExtentRow> extents;
 
     // The bytes that were read last, and their location.
@@ -23,8 +23,8 @@ public final class JoinedReads {
     private int position;
 
     /** @param extents of one partition, by offset */
-    public JoinedReads(ShardLog shardLog, List<ExtentRow> extents) {
-        this.shardLog = shardLog;
+    public JoinedReads(ExtentSource source, List<ExtentRow> extents) {
+        this.source = source;
         this.extents = extents;
     }
 
@@ -36,7 +36,7 @@ public final class JoinedReads {
     private void read(int number, int offset, ByteBuffer target) {
         ExtentRow row = extents.get(number);
         if (!has(row, offset, target.remaining()) && !joins(number, offset, target.remaining())) {
-            shardLog.read(row.extent(), offset, target);
+            source.read(row.extent(), offset, target);
             return;
         }
         target.put(window.slice(row.position() + offset - position, target.remaining()));
@@ -68,7 +68,7 @@ public final class JoinedReads {
         }
         ByteBuffer bytes = ByteBuffer.allocate(end - from);
         try {
-            shardLog.read(new Extent(row.file(), from, end - from), 0, bytes);
+            source.read(new Extent(row.file(), from, end - from), 0, bytes);
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.IO || e.kind() == StorageException.Kind.CORRUPT) {
                 return false; // separate reads show which of them is damaged

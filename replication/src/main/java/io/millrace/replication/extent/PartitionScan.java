@@ -7,8 +7,8 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.RollingChecksum;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
+import io.millrace.storage.ExtentSource;
 import io.millrace.storage.PartitionIndex;
-import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
@@ -27,7 +27,7 @@ final class PartitionScan {
     private static final int MAX_LOOKS = 4;
 
     private final PartitionIndex index;
-    private final ShardLog shardLog;
+    private final ExtentSource source;
     private final DamagedExtents known;
     private final Partition partition;
     private final ScanVisitor visitor;
@@ -41,9 +41,9 @@ final class PartitionScan {
     private boolean hasChanged;
 
     PartitionScan(
-            PartitionIndex index, ShardLog shardLog, DamagedExtents known, Partition partition, ScanVisitor visitor) {
+            PartitionIndex index, ExtentSource source, DamagedExtents known, Partition partition, ScanVisitor visitor) {
         this.index = index;
-        this.shardLog = shardLog;
+        this.source = source;
         this.known = known;
         this.partition = partition;
         this.visitor = visitor;
@@ -110,7 +110,7 @@ final class PartitionScan {
         }
         buffer.clear().limit(row.length());
         ExtentReader reader =
-                new ExtentReader((offset, target) -> shardLog.readStored(row.extent(), offset, target), row, epochs);
+                new ExtentReader((offset, target) -> source.readStored(row.extent(), offset, target), row, epochs);
         try {
             reader.readAll(buffer);
             add(buffer.flip());

@@ -7,6 +7,7 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.storage.ExtentSource;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.clean.Refill;
@@ -31,7 +32,7 @@ public final class StoredExtents {
 
     private final String resource;
     private final PartitionIndex index;
-    private final ShardLog shardLog;
+    private final ExtentSource shardLog;
     private final Serving serving;
     private final DamagedExtents damaged;
     private final Refill refill;

@@ -5,9 +5,9 @@ import io.millrace.replication.peer.payload.LentPayload;
 import io.millrace.replication.peer.payload.PayloadId;
 import io.millrace.replication.peer.payload.ReceivedPayload;
 import io.millrace.storage.Extent;
+import io.millrace.storage.FrameLog;
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LentBytes;
-import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.Frame;
 import io.millrace.storage.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -96,7 +96,7 @@ public final class ShardPayloads {
     }
 
     private final int shard;
-    private final ShardLog shardLog;
+    private final FrameLog shardLog;
     private final Applied applied;
     private final Object lock = new Object();
 
@@ -122,7 +122,7 @@ public final class ShardPayloads {
 
     private volatile ShardMembers members = ShardMembers.ALONE;
 
-    public ShardPayloads(int shard, ShardLog shardLog, Applied applied) {
+    public ShardPayloads(int shard, FrameLog shardLog, Applied applied) {
         this.shard = shard;
         this.shardLog = shardLog;
         this.applied = applied;

@@ -2,7 +2,7 @@ package io.millrace.replication.ratis;
 
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ReplicatedMachine;
-import io.millrace.storage.ShardLog;
+import io.millrace.storage.FrameLog;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -24,7 +24,7 @@ public record RaftGroupSpec<R>(
         int shard,
         int incarnation,
         Path directory,
-        ShardLog shardLog,
+        FrameLog shardLog,
         ReplicatedMachine<R> machine,
         List<RaftVoter> voters) {
     public RaftGroupSpec {
@@ -33,7 +33,7 @@ public record RaftGroupSpec<R>(
 
     /** Creates the specification of a replica with the incarnation of the broker. */
     public RaftGroupSpec(
-            int shard, Path directory, ShardLog shardLog, ReplicatedMachine<R> machine, List<RaftVoter> voters) {
+            int shard, Path directory, FrameLog shardLog, ReplicatedMachine<R> machine, List<RaftVoter> voters) {
         this(shard, 0, directory, shardLog, machine, voters);
     }
 

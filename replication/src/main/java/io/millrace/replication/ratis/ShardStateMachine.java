@@ -9,9 +9,9 @@ import io.millrace.replication.ratis.recovery.RaftLogRecovery;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.Extent;
 import io.millrace.storage.FailStop;
+import io.millrace.storage.FrameLog;
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.Frame;
 import io.millrace.storage.StorageException;
 import java.io.IOException;
 import java.util.Collection;
@@ -56,7 +56,7 @@ final class ShardStateMachine<R>
         implements StateMachine, StateMachine.EventApi, StateMachine.LeaderEventApi, StateMachine.FollowerEventApi {
     private final String name;
     private final String self;
-    private final ShardLog shardLog;
+    private final FrameLog shardLog;
     private final ShardDataApi data;
     private final ReplicatedMachine<R> machine;
     private final Proposals<R> proposals;

@@ -22,9 +22,9 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.storage.ExtentSource;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
-import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
@@ -53,14 +53,14 @@ public final class PartitionReader {
 
     private final PartitionIndex index;
     private final LogStarts starts;
-    private final ShardLog shardLog;
+    private final ExtentSource source;
     private final DamagedExtents damaged;
     private final ReadCursors cursors = new ReadCursors();
 
-    public PartitionReader(PartitionIndex index, LogStarts starts, ShardLog shardLog, DamagedExtents damaged) {
+    public PartitionReader(PartitionIndex index, LogStarts starts, ExtentSource source, DamagedExtents damaged) {
         this.index = index;
         this.starts = starts;
-        this.shardLog = shardLog;
+        this.source = source;
         this.damaged = damaged;
     }
 
@@ -129,7 +129,7 @@ public final class PartitionReader {
             if (extents.isEmpty()) {
                 return new ReadBatches(ByteBuffer.allocate(0), partition.logEnd(), PartitionTable.status(partition));
             }
-            JoinedReads bytes = new JoinedReads(shardLog, extents);
+            JoinedReads bytes = new JoinedReads(source, extents);
             ExtentReader first = new ExtentReader(bytes.of(0), extents.get(0), epochs);
             try {
                 try {
@@ -154,7 +154,7 @@ public final class PartitionReader {
         /** Returns the size of the batch at a boundary if it exceeds {@code bytes}; else 0. Reads only its header. */
         private int sizeIfLonger(ExtentRow row, Place place, int bytes) throws DamageException {
             int size =
-                    row.length() - place.position() > bytes ? new ExtentReader(shardLog, row, epochs).sizeAt(place) : 0;
+                    row.length() - place.position() > bytes ? new ExtentReader(source, row, epochs).sizeAt(place) : 0;
             return size > bytes ? size : 0;
         }
 
@@ -247,7 +247,7 @@ public final class PartitionReader {
         }
 
         private @Nullable OffsetAtTime find(ExtentRow row, long timestamp) {
-            ExtentReader reader = new ExtentReader(shardLog, row, epochs);
+            ExtentReader reader = new ExtentReader(source, row, epochs);
             try {
                 Place place = reader.find(reader.start(), Math.max(row.baseOffset(), partition.logStart()));
                 while (!reader.isEnd(place)) {

@@ -62,6 +62,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -488,6 +489,22 @@ public final class Shard implements AutoCloseable {
     public PartitionWatch watch(PartitionId partition, Runnable onAdvance) {
         handle(partition);
         return watchers.add(partition, onAdvance, "partition/" + partition);
+    }
+
+    /**
+     * Waits until a partition exists in this shard. Returns earlier if the timeout expires, the shard stops serving or
+     * loses its leadership, or the thread is interrupted. Faults: OVERLOADED if there are too many watches.
+     */
+    @SuppressWarnings("try") // the watch only has to be open
+    public void awaitPartition(PartitionId partition, long timeoutNanos) {
+        CountDownLatch changed = new CountDownLatch(1);
+        try (PartitionWatch watch = watchers.add(partition, changed::countDown, "partition/" + partition)) {
+            if (partition(partition) == null) {
+                var unused = changed.await(timeoutNanos, TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     public ShardStats stats() {

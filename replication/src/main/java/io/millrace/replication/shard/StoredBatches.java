@@ -21,8 +21,8 @@ import io.millrace.replication.state.command.BatchReplacement;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.storage.ExtentSource;
 import io.millrace.storage.PartitionIndex;
-import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public record StoredBatches(
         int shard,
         PartitionIndex index,
-        ShardLog shardLog,
+        ExtentSource source,
         StoredExtents extents,
         Serving serving,
         Repairing repairing,
@@ -122,7 +122,7 @@ public record StoredBatches(
             List<EpochStart> epochs = EpochRow.all(view, partition.handle());
             ByteBuffer batches = ByteBuffer.allocate(row.length());
             try {
-                new ExtentReader(shardLog, row, epochs).readAll(batches);
+                new ExtentReader(source, row, epochs).readAll(batches);
             } catch (DamageException e) {
                 extents.known().found(DamagedExtent.of(id, row, e.damage()));
                 throw ExtentReader.fault(e.damage(), "partition/" + id).asException();

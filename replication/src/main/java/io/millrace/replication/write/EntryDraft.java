@@ -66,6 +66,10 @@ public final class EntryDraft {
         this.timeMicros = timeMicros;
     }
 
+    long term() {
+        return term;
+    }
+
     long seq() {
         return seq;
     }

@@ -4,24 +4,13 @@ import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.replication.Appended;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.ReplicatedLog;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.apply.ShardMachine;
-import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryResult;
-import io.millrace.replication.state.MessageIds;
-import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.ShardClock;
-import io.millrace.replication.state.sequence.JointSequencer;
-import io.millrace.replication.state.sequence.Sequencer;
-import io.millrace.replication.state.sequence.UniqueIds;
-import io.millrace.replication.state.sequence.UniqueIds.Fresh;
-import io.millrace.replication.write.WriteRequest.Append;
-import io.millrace.replication.write.WriteRequest.Command;
-import io.millrace.replication.write.WriteRequest.Joint;
 import io.millrace.storage.PartitionIndex;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The only proposer of a shard. One thread takes the queued requests, assigns their offsets, and proposes them as one
- * entry. So batches grow with the load. An idle shard proposes at once. While an entry is in flight, a small one waits
- * for more requests.
+ * The only proposer of a shard. One thread lets the {@link EntryAssembler} put the queued requests into one entry, and
+ * proposes it. So batches grow with the load. An idle shard proposes at once. While an entry is in flight, a small one
+ * waits for more requests.
  *
  * <p>An entry has one of three outcomes:
  * <ul>
@@ -58,9 +47,6 @@ import org.slf4j.LoggerFactory;
 public final class ShardWriter {
     private static final Logger log = LoggerFactory.getLogger(ShardWriter.class);
 
-    /** Maximum size of an entry's header. It is below the maximum entry size of the log, 128 KiB. */
-    static final int MAX_HEADER_BYTES = 100 << 10;
-
     private static final long FOREVER = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -77,9 +63,7 @@ public final class ShardWriter {
 
     // Used only by the writer thread:
     private final AppliedReads applied;
-    private final Sequencer sequencer;
-    private final JointSequencer jointly;
-    private final UniqueIds ids = new UniqueIds();
+    private final EntryAssembler assembler;
     private final ProposalPace pace;
     private final Deque<EntryDraft> inFlight = new ArrayDeque<>();
     private final List<EntryDraft> refused = new ArrayList<>();
@@ -89,15 +73,12 @@ public final class ShardWriter {
     private long lastEntered = -1;
     private boolean recovering;
 
-    /** The oldest request can be decided only when something in flight is applied. */
-    private boolean blocked;
-
     private long pauseNanos;
     private boolean pausing;
 
     private volatile int entriesInFlight;
 
-    /** The last applied entry, by the sequencer's numbers. */
+    /** The last applied entry, by the assembler's numbers. */
     private volatile long appliedEntry = -1;
 
     public ShardWriter(
@@ -118,8 +99,7 @@ public final class ShardWriter {
         this.listener = listener;
         this.queue = new WriteQueue(config.queueBytes(), config.queueRequests(), nanoTime);
         this.applied = new AppliedReads(machine.table(), index);
-        this.sequencer = new Sequencer(applied);
-        this.jointly = new JointSequencer(sequencer);
+        this.assembler = new EntryAssembler(config, applied, applied::rows);
         this.pace = new ProposalPace(config.paceNanos());
         this.thread = new Thread(this::run, "shard-" + shard + "-writer");
         this.thread.setDaemon(true);
@@ -131,12 +111,12 @@ public final class ShardWriter {
 
     /** Queues a request, or fails it. */
     public void submit(WriteRequest request) {
-        if (request.headerBytes() > MAX_HEADER_BYTES) {
+        if (request.headerBytes() > EntryAssembler.MAX_HEADER_BYTES) {
             request.fail(Fault.of(
                     ErrorCode.INVALID_REQUEST,
                     request.resource(),
                     "the request is too large for one entry",
-                    new Fault.LimitHit("shard.command.bytes", MAX_HEADER_BYTES, request.headerBytes())));
+                    new Fault.LimitHit("shard.command.bytes", EntryAssembler.MAX_HEADER_BYTES, request.headerBytes())));
             return;
         }
         Fault refusal = queue.offer(request);
@@ -230,12 +210,12 @@ public final class ShardWriter {
         requeueRefused();
         queue.drain().forEach(request -> request.fail(fault));
         for (EntryDraft entry : inFlight) {
-            entry.requests().forEach(request -> request.fail(lostSight(request)));
+            entry.requests().forEach(request -> request.fail(unknownOutcome(request)));
             entry.undecided().forEach(request -> request.fail(fault));
         }
     }
 
-    private static Fault lostSight(WriteRequest request) {
+    private static Fault unknownOutcome(WriteRequest request) {
         return Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, request.resource(), "the proposal was lost from sight");
     }
 
@@ -341,9 +321,7 @@ public final class ShardWriter {
 
     /** Discards the state of entries in flight: each of them is either lost or applied. */
     private void forgetInFlight() {
-        sequencer.reset();
-        ids.reset(sequencer.entry());
-        appliedEntry = sequencer.entry() - 1;
+        appliedEntry = assembler.reset();
     }
 
     private void requeueRefused() {
@@ -360,8 +338,9 @@ public final class ShardWriter {
         clock.heard(machine.timeMicros());
         EntryDraft entry = new EntryDraft(term, nextSeq, clock.stamp());
         applied.refresh();
+        boolean blocked;
         try {
-            fill(entry);
+            blocked = !assembler.fill(entry, queue, inFlight.peekLast());
         } finally {
             applied.refresh();
         }
@@ -371,7 +350,7 @@ public final class ShardWriter {
             }
             return;
         }
-        long number = sequencer.seal();
+        long number = assembler.seal();
         nextSeq++;
         inFlight.addLast(entry);
         entriesInFlight = inFlight.size();
@@ -386,125 +365,6 @@ public final class ShardWriter {
         long proposedTerm = term;
         var unused = outcome.whenComplete(
                 (result, failure) -> queue.addTask(() -> settle(entry, proposedTerm, number, result, failure)));
-    }
-
-    private void fill(EntryDraft entry) {
-        blocked = false;
-        int headerBytes = 0;
-        while (entry.size() < config.entryParts()) {
-            long room = entry.isEmpty() ? Long.MAX_VALUE : config.entryBytes() - entry.payloadBytes();
-            WriteRequest request = queue.poll(room);
-            if (request == null) {
-                return;
-            }
-            headerBytes += request.headerBytes();
-            if (headerBytes > MAX_HEADER_BYTES) {
-                queue.putBack(List.of(request));
-                return;
-            }
-            if (request instanceof Append append) {
-                place(append, entry);
-            } else if (request instanceof Joint joint) {
-                if (!place(joint, entry)) {
-                    blocked = true;
-                    queue.putBack(List.of(joint));
-                    return;
-                }
-            } else if (request instanceof Command command) {
-                sequencer.note(command.command());
-                entry.add(command);
-            } else {
-                throw new AssertionError("unhandled request: " + request);
-            }
-        }
-    }
-
-    private void place(Append append, EntryDraft entry) {
-        Fresh fresh = fresh(append, entry);
-        Sequencer.Assignment assignment = sequencer.assign(fresh.batch(), term, entry.timeMicros());
-        if (assignment instanceof Sequencer.Assigned assigned) {
-            entry.add(append, fresh, placed(fresh, assigned.part(), entry));
-        } else if (assignment instanceof Sequencer.Duplicate duplicate) {
-            repeat(append, () -> append.future().complete(repeated(duplicate, fresh)), duplicate.applied(), entry);
-        } else if (assignment instanceof Sequencer.Rejected rejected) {
-            refuse(append, rejected, append.resource(), entry);
-        } else {
-            throw new AssertionError("unhandled assignment: " + assignment);
-        }
-    }
-
-    /** Returns the batch without the messages whose ids were stored before. */
-    private Fresh fresh(Append append, EntryDraft entry) {
-        UniqueIds.Look look = append.look();
-        Partition partition =
-                look == null ? null : applied.partition(append.batch().partition());
-        return look == null || partition == null
-                ? Fresh.whole(append.batch())
-                : ids.judge(append.batch(), look, partition.handle(), applied::rows, entry.timeMicros());
-    }
-
-    private AppendPart placed(Fresh fresh, AppendPart part, EntryDraft entry) {
-        MessageIds stored = fresh.batch().ids();
-        if (stored == null) {
-            return part;
-        }
-        ids.note(part, stored, entry.timeMicros(), sequencer.entry());
-        return part.withFacts(fresh.factsLength());
-    }
-
-    /** Assigns offsets to a request that is written atomically. Returns false if it cannot be decided yet. */
-    private boolean place(Joint joint, EntryDraft entry) {
-        List<Fresh> fresh =
-                joint.appends().stream().map(append -> fresh(append, entry)).toList();
-        JointSequencer.Outcome outcome =
-                jointly.place(fresh.stream().map(Fresh::batch).toList(), joint.moves(), term, entry.timeMicros());
-        if (outcome instanceof JointSequencer.Placed placed) {
-            List<AppendPart> parts = new ArrayList<>();
-            for (int i = 0; i < fresh.size(); i++) {
-                parts.add(placed(fresh.get(i), placed.parts().get(i), entry));
-            }
-            entry.add(joint, fresh, parts, placed.commits());
-        } else if (outcome instanceof JointSequencer.Repeated repeated) {
-            List<Appended> answer = new ArrayList<>();
-            for (int i = 0; i < fresh.size(); i++) {
-                answer.add(repeated(repeated.earlier().get(i), fresh.get(i)));
-            }
-            boolean applied = repeated.earlier().stream().allMatch(Sequencer.Duplicate::applied);
-            repeat(joint, () -> joint.future().complete(answer), applied, entry);
-        } else if (outcome instanceof JointSequencer.Refused refused) {
-            refuse(joint, refused.why(), "partition/" + refused.partition(), entry);
-        } else {
-            return false;
-        }
-        return true;
-    }
-
-    /** Returns the newest entry that is not applied; null: there is none. */
-    private @Nullable EntryDraft youngest(EntryDraft underConstruction) {
-        return underConstruction.isEmpty() ? inFlight.peekLast() : underConstruction;
-    }
-
-    private static Appended repeated(Sequencer.Duplicate earlier, Fresh fresh) {
-        return new Appended(earlier.baseOffset(), true, earlier.logStart(), fresh.repeatedAt(earlier.baseOffset()));
-    }
-
-    private void repeat(WriteRequest request, Runnable answer, boolean applied, EntryDraft entry) {
-        EntryDraft last = youngest(entry);
-        if (last == null || applied) {
-            answer.run();
-        } else {
-            last.repeat(request, answer);
-        }
-    }
-
-    private void refuse(WriteRequest request, Sequencer.Rejected why, String about, EntryDraft entry) {
-        Fault fault = new Fault(why.code(), why.reason(), about, Effect.NOT_WRITTEN, why.detail());
-        EntryDraft last = youngest(entry);
-        if (last == null || why.applied()) {
-            request.fail(fault);
-        } else {
-            last.refuse(request, () -> request.fail(fault));
-        }
     }
 
     /** Handles the outcome of an entry. The outcome arrives on any thread; this method runs on the writer's. */
@@ -523,8 +383,7 @@ public final class ShardWriter {
         if (result != null) {
             if (current) {
                 entered(entry);
-                sequencer.applied(number);
-                ids.applied(number);
+                assembler.applied(number);
                 appliedEntry = Math.max(appliedEntry, number);
                 long now = nanoTime.getAsLong();
                 pace.settled(now, now - entry.proposedNanos(), entry.payloadBytes(), queue.bytes());

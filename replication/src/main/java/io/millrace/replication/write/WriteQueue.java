@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The queue of a shard's writer thread. It contains requests, oldest first, with a maximum number and total size; and
  * tasks, such as an entry's outcome, which are few. Any thread adds; the writer removes.
  */
-final class WriteQueue {
+final class WriteQueue implements EntryAssembler.Requests {
     private final long maxBytes;
     private final int maxRequests;
     private final LongSupplier nanoTime;
@@ -104,8 +104,8 @@ final class WriteQueue {
         }
     }
 
-    /** Returns requests to the front of the queue; they were taken in this order. */
-    void putBack(List<WriteRequest> taken) {
+    @Override
+    public void putBack(List<WriteRequest> taken) {
         lock.lock();
         try {
             for (int i = taken.size() - 1; i >= 0; i--) {
@@ -119,9 +119,8 @@ final class WriteQueue {
         }
     }
 
-    /** Removes and returns the oldest request if its size is at most {@code maxSize}. */
-    @Nullable
-    WriteRequest poll(long maxSize) {
+    @Override
+    public @Nullable WriteRequest poll(long maxSize) {
         lock.lock();
         try {
             WriteRequest first = requests.peekFirst();

@@ -10,8 +10,8 @@ import io.millrace.replication.Leadership.Role;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ReplicatedLog;
 import io.millrace.replication.ReplicatedMachine;
+import io.millrace.storage.FrameLog;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -93,7 +93,7 @@ public final class LocalReplicatedLog<R> implements ReplicatedLog<R> {
     /** An entry that was applied. */
     public record Entry(long term, long raftIndex, Proposal proposal) {}
 
-    private final ShardLog shardLog;
+    private final FrameLog shardLog;
     private final ReplicatedMachine<R> machine;
     private final Hook hook;
     private final EntrySequence entered = new EntrySequence();
@@ -119,7 +119,7 @@ public final class LocalReplicatedLog<R> implements ReplicatedLog<R> {
     @GuardedBy("this")
     private boolean stopped;
 
-    private LocalReplicatedLog(ShardLog shardLog, ReplicatedMachine<R> machine, long term, Hook hook) {
+    private LocalReplicatedLog(FrameLog shardLog, ReplicatedMachine<R> machine, long term, Hook hook) {
         this.shardLog = shardLog;
         this.machine = machine;
         this.hook = hook;
@@ -133,13 +133,13 @@ public final class LocalReplicatedLog<R> implements ReplicatedLog<R> {
      * Opens a log above the applied state of the machine, as the leader of the next term. Frames above the applied
      * state are discarded.
      */
-    public static <R> LocalReplicatedLog<R> open(ShardLog shardLog, ReplicatedMachine<R> machine) {
+    public static <R> LocalReplicatedLog<R> open(FrameLog shardLog, ReplicatedMachine<R> machine) {
         return open(shardLog, machine, machine.applied().term() + 1, Hook.NONE);
     }
 
     /** Opens a log as the leader of {@code term}, which must be above the applied one. */
     public static <R> LocalReplicatedLog<R> open(
-            ShardLog shardLog, ReplicatedMachine<R> machine, long term, Hook hook) {
+            FrameLog shardLog, ReplicatedMachine<R> machine, long term, Hook hook) {
         if (term <= machine.applied().term()) {
             throw new IllegalArgumentException("term " + term + " is not above " + machine.applied());
         }
@@ -190,7 +190,7 @@ public final class LocalReplicatedLog<R> implements ReplicatedLog<R> {
         if (hook.at(Step.FLUSHED, proposal) == Verdict.CRASH) {
             return crashed(Step.FLUSHED);
         }
-        ShardLog.@Nullable Frame frame = hasPayload ? shardLog.find(term, raftIndex) : null;
+        FrameLog.@Nullable Frame frame = hasPayload ? shardLog.find(term, raftIndex) : null;
         if (hasPayload && frame == null) {
             throw new IllegalStateException("the shard log lost the frame of entry " + raftIndex + " of term " + term);
         }

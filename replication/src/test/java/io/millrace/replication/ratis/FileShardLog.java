@@ -1,8 +1,9 @@
 package io.millrace.replication.ratis;
 
 import io.millrace.storage.Extent;
+import io.millrace.storage.FrameLog;
+import io.millrace.storage.LentBytes;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * A shard log in one file, as simple as can be: an append writes to the file at once, a flush forces it, opening scans it. Every call is
  * told to an observer, which may throw.
  */
-public final class FileShardLog implements ShardLog {
+public final class FileShardLog implements FrameLog, AutoCloseable {
     private static final int HEADER_BYTES = 24;
 
     private final FileChannel channel;
@@ -148,13 +149,13 @@ public final class FileShardLog implements ShardLog {
     }
 
     @Override
-    public List<SegmentInfo> segments() {
-        return List.of(new SegmentInfo(0, end().position(), false));
+    public void readStored(Extent extent, int offset, ByteBuffer target) {
+        read(extent, offset, target);
     }
 
     @Override
-    public void delete(int file) {
-        throw new IllegalArgumentException("file " + file + " is active");
+    public @Nullable LentBytes lend(Extent extent) {
+        return null; // nothing is in memory
     }
 
     @Override

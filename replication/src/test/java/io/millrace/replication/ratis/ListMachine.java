@@ -4,8 +4,8 @@ import io.millrace.replication.Leadership;
 import io.millrace.replication.ReplicatedMachine;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.Extent;
+import io.millrace.storage.ExtentSource;
 import io.millrace.storage.LogPosition;
-import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import java.io.IOException;
@@ -38,12 +38,12 @@ final class ListMachine implements ReplicatedMachine<Long> {
     volatile Runnable beforeApply = () -> {};
 
     private final Map<String, Extent> places = new ConcurrentHashMap<>();
-    private final ShardLog shardLog;
+    private final ExtentSource shardLog;
     private final Path checkpoint;
     private volatile AppliedMark applied = AppliedMark.NONE;
     private volatile boolean checkPayloads = true;
 
-    ListMachine(Path checkpoint, ShardLog shardLog) {
+    ListMachine(Path checkpoint, ExtentSource shardLog) {
         this.checkpoint = checkpoint;
         this.shardLog = shardLog;
         if (Files.exists(checkpoint)) {

@@ -6,6 +6,7 @@ import static io.millrace.replication.ShardRig.TOPIC;
 import static io.millrace.replication.ShardRig.faultOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
@@ -26,7 +27,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.PartitionIndex;
-import io.millrace.storage.ShardLog.SegmentInfo;
+import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.index.FileRow;
 import io.millrace.storage.index.FileRows;
 import java.nio.ByteBuffer;
@@ -35,8 +36,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class ShardTest {
@@ -77,6 +80,31 @@ class ShardTest {
                 assertThat(e.fault().code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
                 assertThat(e.fault().detail()).isEqualTo(new Fault.OffsetRange(0, 4, 0, 0));
             });
+        }
+    }
+
+    @Test
+    void endsTheWaitForAPartitionWhenItIsCreated() {
+        try (ShardRig rig = new ShardRig(directory)) {
+            CompletableFuture<Void> waiting =
+                    CompletableFuture.runAsync(() -> rig.shard.awaitPartition(P0, Long.MAX_VALUE));
+            await().until(() -> rig.shard.stats().watchers() == 1);
+            rig.withPartitions(P1);
+            assertThat(waiting).isNotDone();
+
+            rig.withPartitions(P0);
+            ShardRig.get(waiting);
+            assertThat(rig.shard.stats().watchers()).isZero();
+        }
+    }
+
+    @Test
+    @Timeout(20)
+    void waitsForAPartitionOnlyWhileItIsMissingAndUntilTheTimeout() {
+        try (ShardRig rig = new ShardRig(directory).withPartitions(P0)) {
+            rig.shard.awaitPartition(P0, Long.MAX_VALUE);
+            rig.shard.awaitPartition(P1, 1_000);
+            assertThat(rig.shard.stats().watchers()).isZero();
         }
     }
 

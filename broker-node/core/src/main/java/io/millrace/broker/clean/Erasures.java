@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -50,7 +49,9 @@ public record Erasures(
         InstantSource wallClock,
         LongSupplier nanos) {
     private static final Duration CALL = Duration.ofSeconds(30);
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
+
+    /** Time between two rounds. Each round writes an entry, which lets the logs be purged, and queries the replicas. */
+    private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
 
     /** Maximum wait for replicas that do not answer, once all others are clean. */
     private static final Duration ABSENT = Duration.ofSeconds(30);
@@ -63,7 +64,7 @@ public record Erasures(
      */
     private static final int FILLING = 100;
 
-    private static final int REFILL_AFTER_LOOKS = 40;
+    private static final int REFILL_AFTER_ROUNDS = 40;
 
     /** Queries any broker. */
     @FunctionalInterface
@@ -77,6 +78,9 @@ public record Erasures(
         void progress(Progress progress);
 
         boolean isCancelled();
+
+        /** Waits until the caller cancels the erasure, at most for the timeout. */
+        void awaitCancellation(Duration timeout) throws InterruptedException;
     }
 
     /** The progress of an erasure. */
@@ -133,7 +137,7 @@ public record Erasures(
         long records = 0;
         long bytes = 0;
         while (end < 0 || next < end) {
-            checkGoesOn(topic, listener);
+            checkNotCancelled(topic, listener);
             long from = next;
             long to = end;
             ErasedPart part = commands.erase(
@@ -153,7 +157,7 @@ public record Erasures(
         return new Erased(number, end, records, bytes);
     }
 
-    private static void checkGoesOn(Topic topic, Listener listener) {
+    private static void checkNotCancelled(Topic topic, Listener listener) {
         if (listener.isCancelled()) {
             throw Fault.unknown(
                             ErrorCode.CANCELLED,
@@ -194,15 +198,15 @@ public record Erasures(
         List<Replica> run() {
             long begun = nanos.getAsLong();
             long othersDone = -1;
-            for (int looks = 0; ; looks++) {
-                checkGoesOn(topic, listener);
+            for (int round = 0; ; round++) {
+                checkNotCancelled(topic, listener);
                 List<Seat> seats = seats();
-                fill(looks);
+                fill(round);
                 List<Replica> missing = new ArrayList<>();
                 boolean isAnyAtWork = false;
                 for (Seat seat : seats) {
                     if (!clean.containsKey(seat)) {
-                        Replica now = look(seat);
+                        Replica now = query(seat);
                         isAnyAtWork |= now.cleanAtMillis() == 0 && now.problem().isEmpty();
                         if (now.cleanAtMillis() > 0) {
                             clean.put(seat, now);
@@ -219,7 +223,7 @@ public record Erasures(
                 if (missing.isEmpty() || isAbsentForLong || now - begun >= LONGEST.toNanos()) {
                     return receipt(seats, missing);
                 }
-                pause();
+                awaitNextRound();
             }
         }
 
@@ -252,7 +256,7 @@ public record Erasures(
         }
 
         /** Writes entries to the logs. A log without new entries would keep its last entries for ever. */
-        private void fill(int looks) {
+        private void fill(int round) {
             for (int shard : orders.keySet()) {
                 ShardEntry entry = image.get().shards().get(shard);
                 boolean isReplicated = entry != null && entry.replicas().size() > 1;
@@ -262,9 +266,9 @@ public record Erasures(
                         == (entry == null ? 0 : entry.replicas().size())) {
                     continue;
                 }
-                if (isReplicated && looks % REFILL_AFTER_LOOKS == 0) {
+                if (isReplicated && round % REFILL_AFTER_ROUNDS == 0) {
                     for (int i = 0; i < FILLING; i++) {
-                        checkGoesOn(topic, listener);
+                        checkNotCancelled(topic, listener);
                         execute(shard, new ShardCommand.FillLog(ShardCommand.FillLog.MAX_HEADER_BYTES), topic);
                     }
                 }
@@ -272,7 +276,7 @@ public record Erasures(
             }
         }
 
-        private Replica look(Seat seat) {
+        private Replica query(Seat seat) {
             try {
                 boolean isClean = replicas.erasedTo(seat.broker(), seat.shard())
                         >= orders.getOrDefault(seat.shard(), Long.MAX_VALUE);
@@ -287,9 +291,9 @@ public record Erasures(
             }
         }
 
-        private void pause() {
+        private void awaitNextRound() {
             try {
-                TimeUnit.NANOSECONDS.sleep(LOOK_EVERY.toNanos());
+                listener.awaitCancellation(ROUND_INTERVAL);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new FaultException(

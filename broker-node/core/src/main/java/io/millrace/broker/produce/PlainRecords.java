@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +32,6 @@ import org.jspecify.annotations.Nullable;
 public final class PlainRecords {
     /** Maximum wait for the partition of a queue that was just created. */
     private static final long CREATION_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final Partitions partitions;
     private final Topics topics;
@@ -189,17 +186,10 @@ public final class PlainRecords {
             return Arrays.asList(placed);
         }
 
-        /** Waits for a partition that its leader is about to create, since these clients may not retry. */
-        private void awaitCreation(Place place) {
-            long end = nanos.getAsLong() + Math.min(CREATION_NANOS, deadlineNanos - nanos.getAsLong());
-            while (place.shard().partition(place.id()) == null && end - nanos.getAsLong() > 0) {
-                LockSupport.parkNanos(PAUSE_NANOS);
-            }
-        }
-
         private void send(Place place, List<Integer> indexes) {
-            if (topic.isGrowing()) {
-                awaitCreation(place);
+            if (topic.isGrowing() && place.shard().partition(place.id()) == null) {
+                // The leader is about to create the partition, and these clients may not retry.
+                place.shard().awaitPartition(place.id(), Math.min(CREATION_NANOS, deadlineNanos - nanos.getAsLong()));
             }
             PlainBatch batch = newBatch(place);
             for (int i = 0; i < indexes.size(); i++) {

@@ -4,9 +4,9 @@ import io.millrace.replication.ratis.recovery.RaftLogFile.Damage;
 import io.millrace.replication.ratis.recovery.RaftLogFile.Entry;
 import io.millrace.replication.ratis.recovery.RaftLogFile.Name;
 import io.millrace.storage.AppliedMark;
+import io.millrace.storage.FrameLog;
+import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.SecondTry;
-import io.millrace.storage.ShardLog;
-import io.millrace.storage.ShardLog.Frame;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import java.io.IOException;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param directory of the segment files, {@code current} in the group's own; it need not exist
  */
-public record RaftLogRecovery(String name, Path directory, ShardLog shardLog, AppliedMark applied) {
+public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, AppliedMark applied) {
     private static final Logger log = LoggerFactory.getLogger(RaftLogRecovery.class);
 
     /**

@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.admin;
 
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.clean.Erasures.Progress;
@@ -16,7 +17,10 @@ import io.millrace.v1.ErasedPartition;
 import io.millrace.v1.ErasedReplica;
 import io.millrace.v1.ErasureProgress;
 import io.millrace.v1.ErasureReceipt;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /** Executes calls that erase records. Each occupies a thread of the pool for blocking calls until it ends. */
 public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors, Gate gate) {
@@ -85,9 +89,12 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
     /** Sends the progress to the client. */
     private final class Telling implements Erasures.Listener {
         private final ServerCallStreamObserver<EraseRecordsResponse> responses;
+        private final CountDownLatch cancelled = new CountDownLatch(1);
 
         Telling(ServerCallStreamObserver<EraseRecordsResponse> responses) {
             this.responses = responses;
+            // The cancel handler of the observer would run only after the call has returned.
+            Context.current().addListener(context -> cancelled.countDown(), Runnable::run);
         }
 
         @Override
@@ -106,7 +113,12 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
 
         @Override
         public boolean isCancelled() {
-            return responses.isCancelled() || gate.isStopping();
+            return cancelled.getCount() == 0 || gate.isStopping();
+        }
+
+        @Override
+        public void awaitCancellation(Duration timeout) throws InterruptedException {
+            var unused = cancelled.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 }

@@ -1,0 +1,18 @@
+package io.millrace.storage;
+
+import java.nio.ByteBuffer;
+
+/** Reads the stored bytes of extents. Thread safe. */
+public interface ExtentSource {
+    /**
+     * Copies bytes of an extent into {@code target}. It copies as many bytes as {@code target} has remaining, from
+     * {@code offset} bytes into the extent. They may come from memory.
+     * The caller verifies the bytes, because this method does not verify frames.
+     *
+     * @throws StorageException GONE, IO, or CORRUPT if the file is shorter than the extent
+     */
+    void read(Extent extent, int offset, ByteBuffer target);
+
+    /** Reads a flushed extent like {@link #read}, but always from the disk and never from memory. */
+    void readStored(Extent extent, int offset, ByteBuffer target);
+}
