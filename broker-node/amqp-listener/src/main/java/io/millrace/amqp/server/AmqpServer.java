@@ -1,25 +1,19 @@
 package io.millrace.amqp.server;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.net.ClientPort;
 import io.millrace.broker.net.ConnectionLimit;
-import io.millrace.broker.net.LimitedServerChannel;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.socket.SocketChannel;
-import io.netty.util.concurrent.GlobalEventExecutor;
+import io.netty.util.NetUtil;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,36 +30,24 @@ public final class AmqpServer implements AutoCloseable {
     private static final RecvByteBufAllocator READS =
             new AdaptiveRecvByteBufAllocator(64, 2_048, Admission.SMALL_BYTES).maxMessagesPerRead(16);
 
-    private static final InetAddress IPV4 = address(127, 0, 0, 1);
-    private static final InetAddress IPV6 = address(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
+    private static final List<InetAddress> LOOPBACKS = List.of(NetUtil.LOCALHOST4, NetUtil.LOCALHOST6);
 
-    private final ServerBootstrap bootstrap;
-    private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-    private final List<Channel> servers = new ArrayList<>();
+    private final ClientPort port;
     private final LongAdder lateAcks = new LongAdder();
     private final Map<EventLoop, Turns> turns = new ConcurrentHashMap<>();
     private final Quotas quotas;
 
     public AmqpServer(EventLoopGroup loops, Services services, ConnectionLimit limit) {
         this.quotas = Quotas.of(services.admission());
-        this.bootstrap = new ServerBootstrap()
+        ServerBootstrap options = new ServerBootstrap()
                 .group(loops)
-                .channelFactory(() -> new LimitedServerChannel(limit, channel -> {}))
-                .option(ChannelOption.SO_REUSEADDR, true)
-                .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNREAD)
-                .childOption(ChannelOption.RECVBUF_ALLOCATOR, READS)
-                .childHandler(new ChannelInitializer<SocketChannel>() {
-                    @Override
-                    protected void initChannel(SocketChannel channel) {
-                        connections.add(channel);
-                        services.logins().accepted(channel);
-                        services.tls().accept(channel);
-                        Turns ofLoop = turns.computeIfAbsent(channel.eventLoop(), Turns::new);
-                        channel.pipeline()
-                                .addLast(new Connection(services, channel, quotas.newShares(), ofLoop, lateAcks));
-                    }
-                });
+                .childOption(ChannelOption.RECVBUF_ALLOCATOR, READS);
+        this.port = new ClientPort(options, limit, services.logins()::accepted, channel -> {
+            services.tls().accept(channel);
+            Turns ofLoop = turns.computeIfAbsent(channel.eventLoop(), Turns::new);
+            channel.pipeline().addLast(new Connection(services, channel, quotas.newShares(), ofLoop, lateAcks));
+        });
         services.publisher().onBlocked(() -> each(Connection::diskFull));
     }
 
@@ -78,38 +60,25 @@ public final class AmqpServer implements AutoCloseable {
      */
     public int listen(String host, int wanted) {
         InetSocketAddress given = new InetSocketAddress(host, wanted);
-        boolean isLocal = given.getAddress() != null && given.getAddress().isLoopbackAddress();
-        var bound = bootstrap.bind(given).awaitUninterruptibly();
-        if (!bound.isSuccess()) {
-            return -1;
+        int bound = bind(given);
+        if (bound >= 0 && given.getAddress().isLoopbackAddress()) {
+            LOOPBACKS.stream()
+                    .filter(other -> !other.equals(given.getAddress()))
+                    .forEach(other -> bind(new InetSocketAddress(other, bound)));
         }
-        servers.add(bound.channel());
-        int port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
-        for (InetAddress other : List.of(IPV4, IPV6)) {
-            if (isLocal && !other.equals(given.getAddress())) {
-                var further = bootstrap.bind(new InetSocketAddress(other, port)).awaitUninterruptibly();
-                if (further.isSuccess()) {
-                    servers.add(further.channel());
-                }
-            }
-        }
-        return port;
+        return bound;
     }
 
-    private static InetAddress address(int... bytes) {
-        byte[] address = new byte[bytes.length];
-        for (int i = 0; i < bytes.length; i++) {
-            address[i] = (byte) bytes[i];
-        }
+    private int bind(InetSocketAddress address) {
         try {
-            return InetAddress.getByAddress(address);
-        } catch (UnknownHostException e) {
-            throw new IllegalStateException("an address has 4 or 16 bytes", e);
+            return port.bind(address);
+        } catch (IOException e) {
+            return -1;
         }
     }
 
     public int connections() {
-        return connections.size();
+        return port.connections().size();
     }
 
     /** Returns the estimated memory of what clients hold apart from admitted messages. */
@@ -124,19 +93,20 @@ public final class AmqpServer implements AutoCloseable {
 
     @Override
     public void close() {
-        servers.forEach(server -> server.close().awaitUninterruptibly());
+        port.unbind();
         each(Connection::stop);
-        connections.newCloseFuture().awaitUninterruptibly(1, TimeUnit.SECONDS); // clients answer, and disconnect
-        connections.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
+        port.connections().newCloseFuture().awaitUninterruptibly(1, TimeUnit.SECONDS); // clients answer, and disconnect
+        port.close();
     }
 
     /** Runs a task for each connection, on its event loop. */
     private void each(Consumer<Connection> task) {
-        connections.forEach(channel -> channel.eventLoop().execute(() -> {
-            Connection connection = channel.pipeline().get(Connection.class);
-            if (connection != null) {
-                task.accept(connection);
-            }
-        }));
+        port.connections()
+                .forEach(channel -> channel.eventLoop().execute(() -> {
+                    Connection connection = channel.pipeline().get(Connection.class);
+                    if (connection != null) {
+                        task.accept(connection);
+                    }
+                }));
     }
 }

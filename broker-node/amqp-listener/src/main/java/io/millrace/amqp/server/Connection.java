@@ -12,7 +12,6 @@ import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.login.Logins;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
@@ -23,7 +22,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.Future;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -78,7 +76,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean isRunning;
     private boolean isClosing;
     private Caller caller = Caller.UNKNOWN;
-    private @Nullable Future<?> loginWatch;
 
     /** Null until the first channel needs them: they are charged to the user. */
     private @Nullable Windows windows;
@@ -469,9 +466,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void accepted(Caller user) {
         caller = user;
         if (!user.user().isEmpty()) {
-            services.logins().loggedIn(socket);
-            loginWatch = loop().scheduleWithFixedDelay(
-                            this::checkLogin, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
+            services.logins().loggedIn(socket, this::checkLogin);
         }
         send(0, handshake.accepted(services.heartbeat()));
     }
@@ -594,9 +589,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
         isClosing = true;
         inbox.discard();
         keepAlive.close();
-        if (loginWatch != null) {
-            loginWatch.cancel(false);
-        }
         endChannels();
         List.copyOf(channels.keySet()).forEach(this::forget);
         outbox.flush();

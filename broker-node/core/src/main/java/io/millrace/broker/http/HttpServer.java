@@ -2,21 +2,15 @@ package io.millrace.broker.http;
 
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.broker.net.ClientPort;
 import io.millrace.broker.net.ConnectionLimit;
-import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.BrokerTls;
 import io.netty.bootstrap.ServerBootstrap;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -24,7 +18,6 @@ import io.netty.handler.codec.http.HttpHeadersFactory;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -48,13 +41,13 @@ public final class HttpServer implements AutoCloseable {
     private static final int MAX_CHUNK_BYTES = 16 << 10;
 
     private final EventLoopGroup thread;
-    private final Channel channel;
-    private final ChannelGroup connections;
+    private final ClientPort port;
+    private final int number;
 
-    private HttpServer(EventLoopGroup thread, Channel channel, ChannelGroup connections) {
+    private HttpServer(EventLoopGroup thread, ClientPort port, int number) {
         this.thread = thread;
-        this.channel = channel;
-        this.connections = connections;
+        this.port = port;
+        this.number = number;
     }
 
     /**
@@ -74,7 +67,6 @@ public final class HttpServer implements AutoCloseable {
             throws IOException {
         EventLoopGroup thread =
                 new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
-        ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
         ConnectionBuffers buffers = new ConnectionBuffers(
                 Runtime.getRuntime().maxMemory() / 16, 2 * Admission.SMALL_BYTES, patience, thread.ticker()::nanoTime);
         HttpDecoderConfig decoding = new HttpDecoderConfig()
@@ -83,28 +75,23 @@ public final class HttpServer implements AutoCloseable {
                 .setMaxChunkSize(MAX_CHUNK_BYTES)
                 .setHeadersFactory(new FewHeaders())
                 .setTrailersFactory(new FewHeaders());
-        ChannelFuture bound = new ServerBootstrap()
-                .group(thread)
-                .channelFactory(() -> new LimitedServerChannel(limit, pending))
-                .option(ChannelOption.SO_BACKLOG, BACKLOG)
-                .childHandler(new ChannelInitializer<SocketChannel>() {
-                    @Override
-                    protected void initChannel(SocketChannel connection) {
-                        connections.add(connection);
-                        tls.acceptEither(connection);
-                        connection
-                                .pipeline()
-                                .addLast(new HttpServerCodec(decoding))
-                                .addLast(new RequestReader(connection, buffers.account(), pending, patience, handler));
-                    }
-                })
-                .bind(address)
-                .awaitUninterruptibly();
-        if (!bound.isSuccess()) {
+        ClientPort port = new ClientPort(
+                new ServerBootstrap().group(thread).option(ChannelOption.SO_BACKLOG, BACKLOG),
+                limit,
+                pending::add,
+                connection -> {
+                    tls.acceptEither(connection);
+                    connection
+                            .pipeline()
+                            .addLast(new HttpServerCodec(decoding))
+                            .addLast(new RequestReader(connection, buffers.account(), pending, patience, handler));
+                });
+        try {
+            return new HttpServer(thread, port, port.bind(address));
+        } catch (IOException e) {
             var unused = thread.shutdownGracefully(0, 0, TimeUnit.SECONDS);
-            throw new IOException(String.valueOf(bound.cause().getMessage()), bound.cause());
+            throw e;
         }
-        return new HttpServer(thread, bound.channel(), connections);
     }
 
     /** Creates headers that refuse more than {@link #MAX_HEADERS} entries, which makes the request invalid. */
@@ -129,14 +116,13 @@ public final class HttpServer implements AutoCloseable {
     }
 
     public int port() {
-        return ((InetSocketAddress) channel.localAddress()).getPort();
+        return number;
     }
 
     /** Closes the port and all connections. Idempotent. */
     @Override
     public void close() {
-        channel.close().awaitUninterruptibly(5, TimeUnit.SECONDS);
-        connections.close().awaitUninterruptibly(5, TimeUnit.SECONDS);
+        port.close();
         thread.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
     }
 }

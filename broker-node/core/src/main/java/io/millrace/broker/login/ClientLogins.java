@@ -19,6 +19,8 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -79,9 +81,17 @@ public final class ClientLogins {
         pending.add(connection);
     }
 
-    /** Notes that the client of a connection has logged in. */
-    public void loggedIn(Channel connection) {
+    /**
+     * Notes that the client of a connection has logged in, and checks its login until the connection closes.
+     *
+     * @param check runs on the connection's event loop twice a second; it closes the connection unless {@link #isValid}
+     */
+    public void loggedIn(Channel connection, Runnable check) {
         pending.loggedIn(connection.localAddress(), connection.remoteAddress());
+        Future<?> timer = connection
+                .eventLoop()
+                .scheduleWithFixedDelay(check, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        connection.closeFuture().addListener(closed -> timer.cancel(false));
     }
 
     /** Records a client that is served without a login, if the broker prepares to require one. */

@@ -1,10 +1,10 @@
 package io.millrace.broker.login;
 
+import com.google.common.cache.CacheBuilder;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.User;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,14 +50,11 @@ public final class PasswordChecks {
     /** A delayed check holds its slot for seconds. So it takes none from the clients that have no failures. */
     private final CheckSlots delayed = new CheckSlots(MAX_WAITING, MAX_DELAYED_PER_ADDRESS);
 
-    private final Map<Origin, Integer> failures = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Origin, Integer> eldest) {
-            return size() > MAX_REMEMBERED;
-        }
-    };
+    private final Map<Origin, Integer> failures = CacheBuilder.newBuilder()
+            .concurrencyLevel(1) // one segment, so that the least recently used entry of all is evicted
+            .maximumSize(MAX_REMEMBERED)
+            .<Origin, Integer>build()
+            .asMap();
 
     private record Origin(String user, String address) {}
 
@@ -94,9 +91,7 @@ public final class PasswordChecks {
 
     /** Whether the last check of a user's password from this address has failed. */
     boolean hasFailed(String name, String address) {
-        synchronized (failures) {
-            return failures.containsKey(new Origin(name, address));
-        }
+        return failures.containsKey(new Origin(name, address));
     }
 
     private <T> CompletableFuture<T> schedule(String address, int waitSeconds, Supplier<T> check) {
@@ -123,18 +118,14 @@ public final class PasswordChecks {
     }
 
     private int waitSeconds(Origin origin) {
-        synchronized (failures) {
-            return Math.min(MAX_WAIT_SECONDS, Math.max(0, failures.getOrDefault(origin, 0) - FREE_FAILURES + 1));
-        }
+        return Math.min(MAX_WAIT_SECONDS, Math.max(0, failures.getOrDefault(origin, 0) - FREE_FAILURES + 1));
     }
 
     private void remember(Origin origin, boolean isRight) {
-        synchronized (failures) {
-            if (isRight) {
-                failures.remove(origin);
-            } else {
-                failures.merge(origin, 1, Integer::sum);
-            }
+        if (isRight) {
+            failures.remove(origin);
+        } else {
+            failures.merge(origin, 1, Integer::sum);
         }
     }
 }

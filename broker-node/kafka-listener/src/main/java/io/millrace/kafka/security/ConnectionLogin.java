@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,7 @@ public final class ConnectionLogin {
     private boolean isRaw;
     private boolean isEncrypted;
     private boolean isUsed;
+    private boolean isWatched;
 
     /** Null: the client must log in first. */
     private volatile @Nullable Caller current;
@@ -67,9 +69,20 @@ public final class ConnectionLogin {
         return current != null;
     }
 
-    /** Notes that the client of a connection has logged in: it may stay. */
-    public void completed(Channel connection) {
-        logins.loggedIn(connection);
+    /**
+     * To be called when the client may have logged in. From then on the connection may stay, until its login ends.
+     *
+     * @param close receives the reason
+     */
+    public void watch(Channel connection, Consumer<String> close) {
+        if (!isWatched && !caller().user().isEmpty()) {
+            isWatched = true;
+            logins.loggedIn(connection, () -> {
+                if (!logins.isValid(caller())) {
+                    close.accept("its login has ended");
+                }
+            });
+        }
     }
 
     /** To be called for each request that is not part of a login. Records once that the client has none. */
@@ -88,12 +101,6 @@ public final class ConnectionLogin {
     /** Whether the next messages of the client are those of the login alone, without a header. */
     public boolean isRaw() {
         return isRaw && attempt != null;
-    }
-
-    /** Whether the login still counts: it ends with its user, its password or its token. */
-    public boolean isValid() {
-        Caller caller = current;
-        return caller == null || logins.isValid(caller);
     }
 
     /** Whether the login has ended before it expired. */

@@ -61,7 +61,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final Services services;
     private final Limits limits;
     private final ConnectionLogin login;
-    private final LoginWatch loginWatch;
     private final FrameReceiver frames;
     private final UnstoredBatches unstored;
     private final Exchange.Context context;
@@ -93,7 +92,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.services = services;
         this.limits = limits;
         this.login = login;
-        this.loginWatch = new LoginWatch(login, channel, this::refuse);
         this.frames = new FrameReceiver(
                 services.admission(), channel.alloc(), channel.eventLoop(), this::resumed, this::disconnect);
         this.unstored = new UnstoredBatches(services.unstoredBatches());
@@ -120,7 +118,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             SSLSession session =
                     channel.pipeline().get(SslHandler.class).engine().getSession();
             login.encrypted(ClientCertificate.of(session));
-            loginWatch.follow();
+            login.watch(channel, this::refuse);
         }
         handler.fireUserEventTriggered(event);
     }
@@ -286,7 +284,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                     ByteBuf out = channel.alloc().buffer(Integer.BYTES + answer.length);
                     var unusedWrite =
                             channel.writeAndFlush(out.writeInt(answer.length).writeBytes(answer));
-                    loginWatch.follow();
+                    login.watch(channel, this::refuse);
                     proceed();
                 }));
     }
@@ -331,7 +329,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             services.traffic().failedLogin();
             written.addListener(done -> refuse("its login was refused"));
         } else {
-            loginWatch.follow();
+            login.watch(channel, this::refuse);
         }
         if (!written.isDone()) {
             exchange.awaitClient();
@@ -402,7 +400,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (idleCheck != null) {
             idleCheck.cancel(false);
         }
-        loginWatch.close();
         frames.close();
         unstored.close();
         running.forEach(Exchange::abandon);

@@ -3,8 +3,8 @@ package io.millrace.kafka.wire;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.login.ClientLogins;
+import io.millrace.broker.net.ClientPort;
 import io.millrace.broker.net.ConnectionLimit;
-import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -14,17 +14,12 @@ import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.metrics.Traffic;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.netty.bootstrap.ServerBootstrap;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.stream.ChunkedWriteHandler;
-import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -36,13 +31,13 @@ public final class KafkaServer implements AutoCloseable {
     private static final Duration FRAME_TIME = Duration.ofSeconds(30);
 
     private final EventLoopGroup loops;
-    private final ChannelGroup connections;
-    private final Channel server;
+    private final ClientPort port;
+    private final int number;
 
-    private KafkaServer(EventLoopGroup loops, ChannelGroup connections, Channel server) {
+    private KafkaServer(EventLoopGroup loops, ClientPort port, int number) {
         this.loops = loops;
-        this.connections = connections;
-        this.server = server;
+        this.port = port;
+        this.number = number;
     }
 
     /** The address and the limits of the server. */
@@ -66,7 +61,6 @@ public final class KafkaServer implements AutoCloseable {
     public static KafkaServer start(
             Settings settings, Apis apis, Admission admission, Executor workers, Traffic traffic) {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(settings.threads(), NioIoHandler.newFactory());
-        ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
         Connection.Limits limits = new Connection.Limits(
                 settings.maxProduceBytes(),
                 settings.maxOtherBytes(),
@@ -75,54 +69,46 @@ public final class KafkaServer implements AutoCloseable {
                 settings.stallTime());
         Semaphore unstored = new Semaphore((int) (admission.limitBytes(Lane.PARSED) / UnstoredBatches.BATCH_BYTES));
         Connection.Services services = new Connection.Services(apis, admission, workers, unstored, traffic);
-        ServerBootstrap bootstrap = new ServerBootstrap()
-                .group(loops)
-                .channelFactory(() -> new LimitedServerChannel(settings.connections(), settings.logins()::accepted))
-                .option(ChannelOption.SO_REUSEADDR, true)
-                .childOption(ChannelOption.AUTO_READ, false)
-                .childOption(ChannelOption.TCP_NODELAY, true)
-                .childHandler(new ChannelInitializer<SocketChannel>() {
-                    @Override
-                    protected void initChannel(SocketChannel channel) {
-                        connections.add(channel);
-                        settings.tls().accept(channel);
-                        InetSocketAddress client = channel.remoteAddress(); // null: it is closed already
-                        ConnectionLogin login =
-                                new ConnectionLogin(settings.logins(), client == null ? null : client.getAddress());
-                        channel.pipeline()
-                                .addLast(new ChunkedWriteHandler(), new Connection(channel, services, limits, login));
-                    }
+        ClientPort port = new ClientPort(
+                new ServerBootstrap().group(loops).childOption(ChannelOption.AUTO_READ, false),
+                settings.connections(),
+                settings.logins()::accepted,
+                channel -> {
+                    settings.tls().accept(channel);
+                    InetSocketAddress client = channel.remoteAddress(); // null: it is closed already
+                    ConnectionLogin login =
+                            new ConnectionLogin(settings.logins(), client == null ? null : client.getAddress());
+                    channel.pipeline()
+                            .addLast(new ChunkedWriteHandler(), new Connection(channel, services, limits, login));
                 });
-        var bound = bootstrap.bind(settings.address()).awaitUninterruptibly();
-        if (!bound.isSuccess()) {
+        InetSocketAddress address = settings.address();
+        try {
+            return new KafkaServer(loops, port, port.bind(address));
+        } catch (IOException e) {
             var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
             throw new FaultException(
                     Fault.of(
                             ErrorCode.PORT_IN_USE,
-                            "port/" + settings.address().getPort(),
-                            "Cannot listen for Kafka clients on "
-                                    + settings.address().getHostString() + ":"
-                                    + settings.address().getPort() + ": "
-                                    + bound.cause().getMessage()
-                                    + ". Stop the process that has the port, or set kafka.port (--kafka-port; 0 takes"
-                                    + " a free one)."),
-                    bound.cause());
+                            "port/" + address.getPort(),
+                            "Cannot listen for Kafka clients on " + address.getHostString() + ":" + address.getPort()
+                                    + ": " + e.getMessage()
+                                    + ". Stop the process that uses the port, or set kafka.port (--kafka-port; 0 picks"
+                                    + " a free port)."),
+                    e);
         }
-        return new KafkaServer(loops, connections, bound.channel());
     }
 
     public int port() {
-        return ((InetSocketAddress) server.localAddress()).getPort();
+        return number;
     }
 
     public int connections() {
-        return connections.size();
+        return port.connections().size();
     }
 
     @Override
     public void close() {
-        server.close().awaitUninterruptibly();
-        connections.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
+        port.close();
         loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
     }
 }
