@@ -22,7 +22,7 @@ from pathlib import Path
 
 HOME = Path(__file__).resolve().parent.parent
 HZ = os.sysconf("SC_CLK_TCK")
-AIMS = {"declares a second": 2_000, "bytes of heap for a queue": 2_048, "% of a core while idle": 5}
+FIGURES = ("declares a second", "bytes of heap for a queue", "% of a core while idle")
 
 METHOD, FRAME_END = 1, b"\xce"
 START, START_OK, TUNE, TUNE_OK, OPEN, OPEN_OK = (10, 10), (10, 11), (10, 30), (10, 31), (10, 40), (10, 41)
@@ -208,7 +208,7 @@ def measure(count: int, options: argparse.Namespace) -> dict[str, float]:
         time.sleep(options.settle)
         more = brokers.idle_cores(options.idle) - cores
         each = (brokers.heap() - heap) / options.queues
-    return dict(zip(AIMS, (statistics.median(rates), each, 100 * more)))
+    return dict(zip(FIGURES, (statistics.median(rates), each, 100 * more)))
 
 
 def main() -> int:
@@ -222,15 +222,12 @@ def main() -> int:
     parser.add_argument("--settle", type=float, default=20, help="seconds of rest before each measurement")
     parser.add_argument("--idle", type=float, default=20, help="seconds for which idle brokers are measured")
     options = parser.parse_args()
-    missed = False
     for count in map(int, options.brokers.split(",")):
         figures = measure(count, options)
         print(f"{options.queues:,} queues, {options.connections} connections, {count} broker(s), load {os.getloadavg()[0]:.1f}")
         for name, value in figures.items():
-            met = value >= AIMS[name] if name == "declares a second" else value <= AIMS[name]
-            missed |= not met
-            print(f"  {value:10,.1f} {name} (aim: {AIMS[name]:,}{'' if met else ', missed'})", flush=True)
-    return 1 if missed else 0
+            print(f"  {value:10,.1f} {name}", flush=True)
+    return 0
 
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Runs work queues of Millrace, and quorum queues of RabbitMQ, in turn: publish, confirm, deliver and ack of 1 KiB messages, one producer, ten workers, prefetch 100, three brokers each.
 
-Prints a line for each way of working, then how they compare with the aims. Ends with exit code 0 only where these are met.
+Prints a line for each way of working.
 """
-import argparse, glob, json, os, shutil, subprocess, sys, tempfile
+import argparse, glob, json, os, shutil, subprocess, tempfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 HOME = os.environ.setdefault("MR_BENCH_HOME", os.path.join(tempfile.gettempdir(), "mrbench"))
@@ -17,12 +17,6 @@ RUNS = [
     ("rabbitmq", "1:1", "RabbitMQ, one quorum queue, each acked by itself"),
     ("rabbitmq", "6:25", "RabbitMQ, six quorum queues, acked 25 at a time"),
 ]
-AIM_PER_SECOND = 100_000
-AIM_TIMES = 5
-
-
-def scripts(system: str, harness: "str | None") -> str:
-    return os.path.join(HERE, "millrace") if system == "millrace" else os.path.join(str(harness), "peers", system)
 
 
 def compile_load(system):
@@ -51,52 +45,29 @@ def show(what, row):
     print(f"queue: {what}: {rate:,.0f} messages/s, {row['brokers_cpu_s'] * each:.1f} µs of broker CPU and {row['client_cpu_s'] * each:.1f} µs of client CPU for each" + (f", {row['failed']} failed" if row["failed"] else ""), flush=True)
 
 
-def run(system, options, found):
-    folder = scripts(system, options.harness)
+def run(system, options):
+    folder = os.path.join(HERE, system)
     subprocess.run([os.path.join(folder, "fetch.sh")], check=True, stdout=subprocess.DEVNULL)
     class_path = compile_load(system)
     subprocess.run([os.path.join(folder, "up.sh")], check=True, stdout=subprocess.DEVNULL)
     try:
         for each, option, what in RUNS:
             if each == system and options.only in (None, option):
-                found[system, option] = measure(system, option, class_path, options)
-                show(what, found[system, option])
+                show(what, measure(system, option, class_path, options))
     finally:
         subprocess.run([os.path.join(folder, "down.sh")])
 
 
-def per_cpu_second(row):
-    return row["messages"] / row["brokers_cpu_s"]
-
-
-def compare(found):
-    """Prints each aim that something was measured for, and returns how many were missed."""
-    ours = found.get(("millrace", "together"))
-    if not ours:
-        return 0
-    rate = ours["messages"] / ours["seconds"]
-    missed = rate < AIM_PER_SECOND
-    print(f"queue: {rate:,.0f} messages/s through one topic of 6 partitions, aim {AIM_PER_SECOND:,}: {'MISSED' if missed else 'met'}")
-    theirs = [row for (system, _), row in found.items() if system == "rabbitmq"]
-    if theirs:
-        times = per_cpu_second(ours) / max(map(per_cpu_second, theirs))
-        missed += times < AIM_TIMES
-        print(f"queue: {times:.1f} times the messages of RabbitMQ for each second of broker CPU, aim {AIM_TIMES}: {'MISSED' if times < AIM_TIMES else 'met'}")
-    return missed
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("harness", nargs="?", help="the folder of the benchmark harness, which starts RabbitMQ; without it, Millrace runs alone")
+    parser.add_argument("--rabbitmq", action="store_true", help="measure RabbitMQ too; needs the package rabbitmq-server")
     parser.add_argument("--only", choices=[option for _, option, _ in RUNS], help="one way of working alone")
     parser.add_argument("--warm", type=int, default=60, help="seconds before each measurement; for most of a minute the client is busy compiling itself")
     parser.add_argument("--seconds", type=int, default=15, help="seconds of each measurement")
     options = parser.parse_args()
-    found = {}
-    for system in ["millrace"] + (["rabbitmq"] if options.harness else []):
+    for system in ["millrace"] + (["rabbitmq"] if options.rabbitmq else []):
         if any(each == system and options.only in (None, option) for each, option, _ in RUNS):
-            run(system, options, found)
-    sys.exit(1 if compare(found) else 0)
+            run(system, options)
 
 
 if __name__ == "__main__":

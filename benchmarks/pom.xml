@@ -10,7 +10,7 @@
 
   <artifactId>millrace-benchmarks</artifactId>
   <name>Millrace benchmarks</name>
-  <description>What the hot paths cost, each by itself. In the build with -Pbench alone.</description>
+  <description>Microbenchmarks, and the load generator of compare.py. Built only with -Pbench.</description>
 
   <dependencies>
     <dependency>
@@ -20,6 +20,14 @@
     <dependency>
       <groupId>io.millrace</groupId>
       <artifactId>millrace-client-sdk</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.hdrhistogram</groupId>
+      <artifactId>HdrHistogram</artifactId>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>

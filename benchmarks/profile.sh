@@ -1,14 +1,14 @@
 #!/bin/bash
-# Draws a flame graph of each broker while a workload of the benchmark harness runs: where its processor time goes, in Java, in the JVM and in the kernel.
+# Draws a flame graph of each broker while a row of compare.py runs: where its processor time goes, in Java, in the JVM and in the kernel.
 #
-#   benchmarks/profile.sh HARNESS SUITE [AFTER [SECONDS]]   HARNESS: its folder   SUITE: such as millrace:w1   AFTER: seconds after the brokers are up; default 25   SECONDS: default 10
+#   benchmarks/profile.sh WORKLOAD [AFTER [SECONDS]]   WORKLOAD: one of compare.py --only   AFTER: seconds after the brokers are up; default 25   SECONDS: default 10
 #
 # Uses async-profiler from Maven Central; as root it sees the kernel too. The graphs are pages for a browser.
 set -euo pipefail
-[ $# -ge 2 ] || { sed -n '2,7p' "$0"; exit 2; }
+[ $# -ge 1 ] || { sed -n '2,7p' "$0"; exit 2; }
 HERE="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
-HARNESS=$1 SUITE=$2 AFTER=${3:-25} LONG=${4:-10}
-export MR_BENCH_HOME="${MR_BENCH_HOME:-${TMPDIR:-/tmp}/mrbench}" MR_BENCH_PEERS="$HERE"
+WORKLOAD=$1 AFTER=${2:-25} LONG=${3:-10}
+export MR_BENCH_HOME="${MR_BENCH_HOME:-${TMPDIR:-/tmp}/mrbench}"
 VERSION=4.6
 WORK="$(mktemp -d)"
 
@@ -21,7 +21,7 @@ case "$(uname -m)" in
 esac
 
 rm -f "$MR_BENCH_HOME"/run/millrace/*.pid
-"$HARNESS/run.py" --runs 1 "$SUITE" > "$WORK/run.txt" 2>&1 &
+"$HERE/compare.py" --alone --only "$WORKLOAD" --warm-up "$AFTER" --rounds 1 --seconds $((LONG + 10)) > "$WORK/run.txt" 2>&1 &
 RUN=$!
 until ls "$MR_BENCH_HOME"/run/millrace/*.pid > /dev/null 2>&1; do
   kill -0 $RUN 2> /dev/null || { tail -5 "$WORK/run.txt" >&2; exit 1; }
@@ -38,4 +38,4 @@ for pid in $PIDS; do
   echo "$WORK/broker-$pid.html"
 done
 wait $RUN
-grep -E " millrace .*\{" "$WORK/run.txt" || tail -5 "$WORK/run.txt"
+tail -5 "$WORK/run.txt"

@@ -68,7 +68,6 @@ def show(what, figures):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("harness", help="the folder of the benchmark harness, which starts Kafka")
     parser.add_argument("--partitions", type=int, default=10_000, help="of Millrace")
     parser.add_argument("--kafka-partitions", type=int, default=1_000)
     parser.add_argument("--records", type=int, default=64, help="of 1,000 bytes, for each partition")
@@ -89,7 +88,7 @@ def main():
     finally:
         millrace.script("down.sh")
 
-    kafka = System("kafka", "KafkaLog", f"{options.harness}/peers/kafka")
+    kafka = System("kafka", "KafkaLog", f"{HERE}/kafka")
     try:
         kafka.up()
         kafka.run("write", options.kafka_partitions, options.records)

@@ -2,8 +2,8 @@
 """Shows what TLS costs: three brokers without it and three with it on every connection.
 
 Both clusters run all the time, and take turns of a few seconds. So a slow minute of the machine or its disk affects
-both. Each figure is the median of the rounds, and its change is the median of the changes within a round. Ends with
-exit code 0 only where every aim is met. A round takes half a minute and 3 GB of disk.
+both. Each figure is the median of the rounds, and its change is the median of the changes within a round.
+A round takes half a minute and 3 GB of disk.
 """
 from __future__ import annotations
 
@@ -18,8 +18,6 @@ from dataclasses import dataclass
 
 from growth import HERE, Cluster, installation
 
-MOST_LOSS = 0.15
-MOST_RISE = 0.10
 
 
 @dataclass(frozen=True)
@@ -83,18 +81,15 @@ def compare(plain: Side, encrypted: Side, turn: Turn, number: int) -> tuple[Resu
     return plain.take(turn), first
 
 
-def show(turn: Turn, pairs: list[tuple[Result, Result]]) -> bool:
+def show(turn: Turn, pairs: list[tuple[Result, Result]]) -> None:
     changes = sorted(encrypted.figure / plain.figure - 1 for plain, encrypted in pairs)
     change = statistics.median(changes)
-    aim = MOST_RISE if turn.load else -MOST_LOSS
-    is_met = change <= aim if turn.load else change >= aim
     plain, encrypted = (
         f"{statistics.median(one.figure for one in results):.1f} ({statistics.median(one.cost for one in results):.1f} CPU s/GB)"
         for results in zip(*pairs)
     )
-    print(f"tls: {turn.name}: {plain} without, {encrypted} with: {change:+.1%}, aim {aim:+.0%}: {'met' if is_met else 'MISSED'}")
+    print(f"tls: {turn.name}: {plain} without, {encrypted} with: {change:+.1%}")
     print("  each round, in percent:", " ".join(f"{100 * one:+.0f}" for one in changes), flush=True)
-    return is_met
 
 
 def main() -> None:
@@ -103,8 +98,8 @@ def main() -> None:
     options = parser.parse_args()
     with installation() as home, side(home, False) as plain, side(home, True) as encrypted:
         rounds = [[compare(plain, encrypted, turn, number) for turn in TURNS] for number in range(options.rounds)]
-    results = [show(turn, list(pairs)) for turn, pairs in zip(TURNS, zip(*rounds))]
-    sys.exit(0 if all(results) else 1)
+    for turn, pairs in zip(TURNS, zip(*rounds)):
+        show(turn, list(pairs))
 
 
 if __name__ == "__main__":

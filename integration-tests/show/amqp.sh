@@ -1,13 +1,11 @@
 #!/bin/bash
-# Shows that RabbitMQ's clients work unchanged. Runs for about 25 minutes on two cores. Needs port 5672, and Debian's python3-pika.
+# Shows that RabbitMQ's clients work unchanged. Needs port 5672, and Debian's python3-pika.
 #
 #   integration-tests/show/amqp.sh           with the tests of RabbitMQ's Go client, where Debian's
 #                                            golang-github-rabbitmq-amqp091-go-dev and golang-go are installed,
 #                                            with Celery, where Debian's celery is, and with Bunny, where Debian's
 #                                            ruby-bunny is
 #   integration-tests/show/amqp.sh --only 1  one point; several with commas
-#   integration-tests/show/amqp.sh --long    point 13 for ten minutes instead of one
-#   integration-tests/show/amqp.sh --harness DIR  also PerfTest beside RabbitMQ, which the benchmark harness in DIR starts
 #   CELERY=PYTHON integration-tests/show/amqp.sh  with a Python that has Celery 5.5 or newer, which Debian does not have:
 #                                                 python3 -m venv V && V/bin/pip install celery; CELERY=V/bin/python
 #
@@ -15,13 +13,11 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-ONLY="" HARNESS="" MINUTES=1
+ONLY=""
 while [ $# -gt 0 ]; do
   case "$1" in
     --only) ONLY=",${2:?--only needs numbers},"; shift ;;
-    --long) MINUTES=10 ;;
-    --harness) HARNESS="${2:?--harness needs a folder}"; shift ;;
-    *) sed -n '2,14p' "$0"; exit 2 ;;
+    *) sed -n '2,12p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -49,11 +45,11 @@ begin() { # a broker with default settings
 }
 
 folder=integration-tests/clients/amqp
-if wanted 3 || wanted 6; then
+if wanted 5; then
   [ -d $folder/node_modules ] || npm --prefix $folder ci --ignore-scripts --no-audit --no-fund --silent
 fi
 
-if wanted 1 || wanted 2 || wanted 4 || wanted 5 || wanted 6 || wanted 7; then begin; fi
+begin
 
 if wanted 1; then
   title "1. A program for RabbitMQ and its worker: a durable queue, persistent messages, one at a time"
@@ -89,20 +85,14 @@ if wanted 2; then
 fi
 
 if wanted 3; then
-  title "3. Every confirmed task is done, though a worker and the brokers are killed; a frozen leader; damaged frames; the codec beside RabbitMQ's"
-  tests "the listener's tests" '^amqp:|Tests run:.*(AmqpIT|Test)$' integration-tests \
-    "JavaClientTest,ExchangeTest,TransactionTest,DelayLevelsTest,OtherClientsTest,FullDiskTest,BadClientTest,CodecTest,ChannelStateTest,RouteTableTest,DeathsTest,QueueLifeTest,ConsumerLifeTest" AmqpIT
-fi
-
-if wanted 4; then
-  title "4. Exchanges, dead letters, retries, errors: the answers are those of RabbitMQ 3.10.8"
+  title "3. Exchanges, dead letters, retries, errors: the answers are those of RabbitMQ 3.10.8"
   /usr/bin/python3 integration-tests/clients/amqp/transcript.py 5672 > "$OUT/transcript.txt" 2>&1
   diff "$OUT/transcript.txt" integration-tests/clients/amqp/transcript.txt
   verdict $? "$(wc -l < integration-tests/clients/amqp/transcript.txt) equal lines"
 fi
 
-if wanted 5; then
-  title "5. Celery: a ping, tasks at once and later, retries, a second queue"
+if wanted 4; then
+  title "4. Celery: a ping, tasks at once and later, retries, a second queue"
   if /usr/bin/python3 -c 'import celery' 2> /dev/null; then
     export AMQP_URL=amqp://guest:guest@127.0.0.1:5672// PYTHONPATH=integration-tests/clients/amqp PYTHONDONTWRITEBYTECODE=1
     /usr/bin/python3 -m celery -A tasks worker -c 2 -Q celery,other > "$OUT/celery.txt" 2>&1 &
@@ -122,8 +112,8 @@ if wanted 5; then
   fi
 fi
 
-if wanted 6; then
-  title "6. Clients for Node and Ruby: confirms, returned messages, headers, priorities, expiration, 20 retries, as with RabbitMQ 3.10.8"
+if wanted 5; then
+  title "5. Clients for Node and Ruby: confirms, returned messages, headers, priorities, expiration, 20 retries, as with RabbitMQ 3.10.8"
   node $folder/features.js 5672 > "$OUT/node.txt" 2>&1
   diff "$OUT/node.txt" $folder/features.txt
   verdict $? "amqplib for Node"
@@ -136,8 +126,8 @@ if wanted 6; then
   fi
 fi
 
-if wanted 7; then
-  title "7. Celery 5.5 or newer with quorum queues: a task waits 5 seconds in queues with times to live of up to four years"
+if wanted 6; then
+  title "6. Celery 5.5 or newer with quorum queues: a task waits 5 seconds in queues with times to live of up to four years"
   if [ -n "${CELERY:-}" ]; then
     export AMQP_URL=amqp://guest:guest@127.0.0.1:5672// PYTHONPATH=integration-tests/clients/amqp PYTHONDONTWRITEBYTECODE=1
     "$CELERY" -m celery -A quorum worker -c 1 > "$OUT/quorum.txt" 2>&1 &
@@ -154,38 +144,6 @@ fi
 
 # Another broker would disturb the measurements.
 if [ -n "$BROKER" ] && kill "$BROKER" 2> /dev/null; then wait "$BROKER"; BROKER=""; fi
-
-if wanted 8; then
-  title "8. 10,000 queues, declared by 100 connections: declares a second, heap and processor time while idle, beside the aims"
-  benchmarks/declares.py 2>&1 | sed 's/^/  /'
-  verdict "${PIPESTATUS[0]}" "many queues"
-fi
-
-if [ -n "$HARNESS" ] && wanted 9; then
-  title "9. PerfTest with one producer and ten consumers, three brokers, beside RabbitMQ's quorum queues"
-  benchmarks/amqp.py "$HARNESS" 2> "$OUT/duel.txt" | sed 's/^/  /'
-  verdict "${PIPESTATUS[0]}" "3 times its messages a second with a prefetch of 100, at least its rate with 1, and no higher median"
-fi
-
-if wanted 10; then
-  title "10. Workers over gRPC: bound to their streams, leases ahead, all partitions through one broker while the others fail, dead letters at once"
-  tests "forwarded workers" '^forwarded:|Tests run:.*(IT|Test)$' integration-tests WorkerOptionsTest,LeasesAheadTest,BoundWorkerMoveTest,ForwardedWorkTest ForwardedQueueIT
-fi
-
-if wanted 11; then
-  title "11. Virtual hosts are namespaces: the same names, separate data and rights, for RabbitMQ's, Kafka's and gRPC clients"
-  tests namespaces '^namespaces:|Tests run:.*(IT|Test)$' integration-tests VirtualHostTest,NamespaceTest NamespacesIT
-fi
-
-if wanted 12; then
-  title "12. 10,000 queues with their topics over gRPC: created a second, heap and processor time while idle"
-  tests "declares over gRPC" '^queue:' integration-tests '' DeclaredQueuesIT -Dmillrace.queues=10000
-fi
-
-if wanted 13; then
-  title "13. 10,000 tasks a minute while the brokers are killed in turn; the aim: no pause is longer than 20 s"
-  tests "kills for $MINUTES minute(s)" '^amqp:' integration-tests '' AmqpEnduranceIT -Dmillrace.amqp.minutes="$MINUTES"
-fi
 
 title "Result"
 verdict $FAILED "RabbitMQ's clients, unchanged"

@@ -3,20 +3,18 @@
 #
 #   integration-tests/show/kafka.sh                 every point, about ten minutes on two cores
 #   integration-tests/show/kafka.sh --long          also the output of Kafka's tools, beside Apache Kafka 4.3.1
-#   integration-tests/show/kafka.sh --harness DIR   also the speed of Kafka's client with both, by the benchmark harness in DIR
 #   integration-tests/show/kafka.sh --only LIST     these points alone, such as 1,2
 #
 # Ends with exit code 0 only where every point held.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-LONG="" ONLY="" HARNESS=""
+LONG="" ONLY=""
 while [ $# -gt 0 ]; do
   case "$1" in
     --long) LONG=1 ;;
-    --harness) HARNESS="${2:?}"; shift ;;
     --only) ONLY=",${2:?},"; shift ;;
-    *) sed -n '2,9p' "$0"; exit 2 ;;
+    *) sed -n '2,8p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -218,6 +216,21 @@ same_output() {
   [ ! -s "$OUT/differences.txt" ] && [ "$(grep -c '^exit code' "$OUT/millrace.txt")" -gt 100 ]
 }
 
+# Kafka's LogCompactionTester compares what it wrote to a compacted topic with what it reads after a while.
+compaction() {
+  local broker tools=integration-tests/outside/kafka status
+  [ -d "$tools/lib" ] || ./mvnw -q -B -f "$tools" dependency:copy-dependencies || return 1
+  ./millrace broker --data "$OUT/data" --port 7650 --http-port 7651 --kafka-port 7655 --ready-file "$OUT/ready" > "$OUT/broker.txt" 2>&1 &
+  broker=$!
+  until [ -f "$OUT/ready" ]; do kill -0 $broker 2> /dev/null || { tail "$OUT/broker.txt"; return 1; }; sleep 0.5; done
+  java -Xmx512m -Djava.io.tmpdir="$OUT" -cp "$tools/lib/*" org.apache.kafka.tools.LogCompactionTester --bootstrap-server 127.0.0.1:7655 \
+    --messages 100000 --percent-deletes 10 --sleep 20 > "$OUT/compaction.txt" 2>&1
+  status=$?
+  kill $broker; wait $broker
+  grep -E 'rows of data|mismatches' "$OUT/compaction.txt" | sed 's/^/  /'
+  grep -q ', 0 mismatches' "$OUT/compaction.txt" && [ $status = 0 ]
+}
+
 if wanted 1; then
   title "1. kcat finds the brokers"
   [ "$(brokers)" = 3 ]; verdict $? "3 brokers"
@@ -260,14 +273,12 @@ if wanted 10; then
   title "10. Kafka Connect copies a file while a worker is killed"
   connect; verdict $? "each line is in the copy"
 fi
-if [ -n "$LONG" ] && wanted 11; then
-  title "11. The output of Kafka's tools, beside Apache Kafka 4.3.1"
-  same_output; verdict $? "equal output, except for documented differences"
+if wanted 11; then
+  title "11. Kafka's LogCompactionTester: 100,000 records, a tenth of them deletions"
+  compaction; verdict $? "0 mismatches"
 fi
-if [ -n "$HARNESS" ] && wanted 12; then
-  title "12. Kafka's own client writes and replays records of 1 KiB, three brokers, beside Apache Kafka 4.3.1"
-  kill $LOCAL; wait $LOCAL; LOCAL=""
-  (unset MILLRACE_HEAP; benchmarks/kafka_client.py "$HARNESS")
-  verdict $? "2.5 times Kafka's rate at a third of its processor time, and at least its replay"
+if [ -n "$LONG" ] && wanted 12; then
+  title "12. The output of Kafka's tools, beside Apache Kafka 4.3.1"
+  same_output; verdict $? "equal output, except for documented differences"
 fi
 exit $FAILED

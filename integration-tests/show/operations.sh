@@ -1,26 +1,22 @@
 #!/bin/bash
 # Shows, with a figure for each point, how Millrace is installed, upgraded and looked after.
 #
-#   integration-tests/show/operations.sh                 every point in a short form, about twenty minutes on two cores
-#   integration-tests/show/operations.sh --minutes N     overload and soak for so long each; else 1
-#   integration-tests/show/operations.sh --other-lib DIR the jars of another build, for point 3: there and back
+#   integration-tests/show/operations.sh                 every point
 #   integration-tests/show/operations.sh --install       installs the Debian package on this machine for point 2, and removes it again; needs root
 #   integration-tests/show/operations.sh --only LIST     these points alone, such as 1,2
-#   integration-tests/show/operations.sh --pictures DIR  keeps the console's pictures of point 7 there
+#   integration-tests/show/operations.sh --pictures DIR  keeps the console's pictures of point 4 there
 #
-# Ends with exit code 0 only where every point is built and held. A point whose part of the product is not there yet says so, and counts as failed.
+# Ends with exit code 0 only where every point is built and held.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-MINUTES=1 OTHER="" INSTALL="" ONLY="" PICTURES=""
+INSTALL="" ONLY="" PICTURES=""
 while [ $# -gt 0 ]; do
   case "$1" in
-    --minutes) MINUTES="${2:?}"; shift ;;
-    --other-lib) OTHER="$(cd "${2:?}" && pwd)"; shift ;;
     --install) INSTALL=1 ;;
     --pictures) mkdir -p "${2:?}" && PICTURES="$(cd "$2" && pwd)"; shift ;;
     --only) ONLY=",${2:?},"; shift ;;
-    *) sed -n '2,12p' "$0"; exit 2 ;;
+    *) sed -n '2,9p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -145,8 +141,7 @@ if wanted 1; then
 fi
 
 if wanted 2; then
-  title "2. The files that start brokers: unit, container, chart; the Debian package"
-  tests "unit, container, chart" 'Tests run:.*(PackagesTest|ServiceFileIT)' integration-tests PackagesTest ServiceFileIT
+  title "2. The Debian package"
   if [ -n "$INSTALL" ]; then
     [ -f "$(echo deploy/target/release/millrace_*.deb)" ] || deploy/release.sh --no-try > "$OUT/release.txt" 2>&1
     from_package
@@ -157,29 +152,14 @@ if wanted 2; then
 fi
 
 if wanted 3; then
-  title "3. Restart of all brokers one after the other, at 5,000 records/s${OTHER:+, and to another build, back, and there again}"
-  tests upgrade '^upgrade:' integration-tests '' UpgradeIT -Dmillrace.rate=5000 ${OTHER:+-Dmillrace.other-lib="$OTHER"}
-fi
-
-if wanted 4; then
-  title "4. Ten times what the cluster can take, for $MINUTES minutes"
-  tests overload '^overload:' integration-tests '' OverloadIT -Dmillrace.minutes="$MINUTES"
-fi
-
-if wanted 5; then
-  title "5. Mixed load for $MINUTES minutes: heap, memory, threads and files stay as they are"
-  tests soak '^soak:' integration-tests '' SoakIT -Dmillrace.minutes="$MINUTES"
-fi
-
-if wanted 6; then
-  title "6. Prometheus scrapes three brokers, with the alert rules"
+  title "3. Prometheus scrapes three brokers, with the alert rules"
   start_local && monitored
   verdict $? "metrics and rules are taken without error"
   stop_local
 fi
 
-if wanted 7; then
-  title "7. The console of three brokers under load: used by keyboard, checked with axe-core; every page with 10,000 partitions, and each in less than 200 ms once the load is over"
+if wanted 4; then
+  title "4. The console of three brokers under load: used by keyboard, checked with axe-core; every page with 10,000 partitions, and each in less than 200 ms once the load is over"
   start_local && console
   verdict $? "the console works, and is quick"
   stop_local

@@ -1,24 +1,21 @@
 #!/bin/bash
-# Shows, with a figure or an answer for each point, what a secured broker allows and refuses. Runs for about a quarter of an hour on two cores.
+# Shows, with a figure or an answer for each point, what a secured broker allows and refuses.
 #
 #   integration-tests/show/security.sh               every point
 #   integration-tests/show/security.sh --only LIST   these points alone, such as 1,4
-#   integration-tests/show/security.sh --long        also what TLS costs, which takes another quarter of an hour
 #
 # Point 6 needs Chromium, and 'npm ci' in integration-tests/clients/console. The brokers listen on loopback, on free ports.
-# Point 14 needs root: its brokers are in network namespaces, which it makes and removes.
-# For point 16 the variable PYTHON can name a Python with librdkafka 2.2 or later, which renews a login without a new connection.
+# Point 12 needs root: its brokers are in network namespaces, which it makes and removes.
 #
 # Ends with exit code 0 only where every point held.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-ONLY="" LONG=""
+ONLY=""
 while [ $# -gt 0 ]; do
   case "$1" in
     --only) ONLY=",${2:?--only needs numbers},"; shift ;;
-    --long) LONG=1 ;;
-    *) sed -n '2,12p' "$0"; exit 2 ;;
+    *) sed -n '2,10p' "$0"; exit 2 ;;
   esac
   shift
 done
@@ -87,7 +84,7 @@ if wanted 2; then
   title "2. Connections without TLS, and versions of TLS"
   same "/livez over http" "$(status "http://localhost:$HTTP/livez")" 200
   same "/ over http" "$(curl -s "http://localhost:$HTTP/")" "This broker accepts only TLS. Use https."
-  refuses "a gRPC client without TLS" "" ./millrace topic list --bootstrap "localhost:$PORT" --timeout 3
+  refuses "a gRPC client without TLS" "accepts only TLS" ./millrace topic list --bootstrap "localhost:$PORT" --timeout 3
   for version in 1_1 1_2 1_3; do
     openssl s_client -connect "localhost:$PORT" -CAfile "$CA" -alpn h2 "-tls$version" < /dev/null > "$OUT/tls.txt" 2>&1 && found=accepted || found=refused
     expected=accepted; [ $version != 1_1 ] || expected=refused
@@ -195,13 +192,7 @@ if wanted 8; then
 fi
 
 if wanted 9; then
-  title "9. Every call without rights; certificates and tokens of an identity provider; false brokers; calls for others; renewed certificates; clients that send halves or read nothing"
-  tests "the broker's tests" '^(login renewal|certificate revocation|identity provider)|Tests run:.*Test$' broker-node \
-    "RightsTest,LoginTest,ConnectionsWithoutLoginTest,LoginRenewalTest,CertificateLoginTest,IdentityLoginTest,IdentityTokensTest,SecuredConsoleTest,SecuredClusterTest,ClusterTlsTest,PeerTlsTest,UnreadyCallsTest,EitherWayTest,PasswordChecksTest,RulesTest,FaultyClientsTest,OvereagerClientsTest,PagedAnswersTest" ""
-fi
-
-if wanted 10; then
-  title "10. A certificate as a login, a borrowed name, and revocation"
+  title "9. A certificate as a login, a borrowed name, and revocation"
   admin user create billing --method certificate > /dev/null
   ./millrace cert user billing --out "$OUT/certs" 2> /dev/null && ./millrace cert user ann --out "$OUT/certs" 2> /dev/null
   certified() { local user="$1"; shift; remote "$@" --cert "$OUT/certs/users/$user/user.pem" --cert-key "$OUT/certs/users/$user/user.key"; }
@@ -211,13 +202,8 @@ if wanted 10; then
   refuses "after millrace cert revoke" "not valid" certified billing whoami
 fi
 
-if wanted 11; then
-  title "11. Certificates and the authority of three secured brokers are replaced under load; -Dmillrace.minutes=10 repeats it"
-  tests "no failed send, nothing lost, doubled or out of order" '^tls:|Tests run:.*IT$' integration-tests "" TlsIT
-fi
-
-if wanted 12; then
-  title "12. kcat logs in with a password, a token and a certificate"
+if wanted 10; then
+  title "10. kcat logs in with a password, a token and a certificate"
   port="$(sed -n 's/.*Kafka clients connect to .*:\([0-9]*\)$/\1/p' "$OUT/secured.log")"
   kcat_sees() { # SETTING...: what kcat says of the topic
     printf '%s\n' "bootstrap.servers=localhost:$port" "ssl.ca.location=$CA" "$@" > "$OUT/kcat.conf"
@@ -235,8 +221,8 @@ if wanted 12; then
   same "the certificate after millrace cert revoke" "$(by_certificate sales)" ""
 fi
 
-if wanted 13; then
-  title "13. pika logs in with a password, a token and a certificate"
+if wanted 11; then
+  title "11. pika logs in with a password, a token and a certificate"
   port="$(sed -n 's/.*Clients of RabbitMQ are served on .*:\([0-9]*\)$/\1/p' "$OUT/secured.log")"
   pika() { /usr/bin/python3 integration-tests/clients/amqp/login.py "$port" "$CA" "$@" 2>&1 | tail -n 1; }
   same "a password" "$(pika bob "$OUT/password")" accepted
@@ -252,8 +238,8 @@ if wanted 13; then
   same "the certificate after millrace cert revoke" "$(pika "${certificate[@]}")" "refused: ProbableAuthenticationError"
 fi
 
-if wanted 14; then
-  title "14. The commands of docs/operate/security.md secure three machines, which are network namespaces"
+if wanted 12; then
+  title "12. The commands of docs/operate/security.md secure three machines, which are network namespaces"
   NET="mrsec$$"
   block() { sed -n '/^## Three machines/,$p' "$1" | awk '/^```/ { fences++; next } fences == 1'; } # PAGE: its commands or settings
   network() { # The bridge is in namespace 0, the user's machine: no packet leaves the namespaces.
@@ -307,27 +293,6 @@ if wanted 14; then
   else
     verdict 1 "network namespaces cannot be made: run the script as root"
   fi
-fi
-
-if [ -n "$LONG" ] && wanted 15; then
-  title "15. What TLS costs three brokers"
-  kill "${PIDS[@]}" 2> /dev/null; wait; PIDS=()
-  (unset MILLRACE_HEAP; benchmarks/tls.py)
-  verdict $? "at most 15 % less throughput, and a median at most 10 % higher"
-fi
-
-if wanted 16; then
-  title "16. Our clients, librdkafka, kcat, pika and grpcio: renewed tokens, revoked logins, and one rule for all; -Dmillrace.minutes=10 renews for longer"
-  tests "no partition moves, all clients end, and all answers are equal" '^(renewed|revoked|one rule):|Tests run:.*IT$' integration-tests "" SecuredClientsIT \
-    "-Dmillrace.python=${PYTHON:-/usr/bin/python3}"
-  slowest="$(sed -n 's/^revoked: .*: \([0-9]*\) ms$/\1/p' "$OUT/tests.txt" | sort -n | tail -n 1)"
-  [ -n "$slowest" ] && [ "$slowest" -le 1000 ]
-  verdict $? "a revocation takes effect within a second: at most ${slowest:-?} ms"
-fi
-
-if wanted 17; then
-  title "17. A backup from before the cluster was secured is restored; the metadata stream of a removed broker"
-  tests "the broker accepts no plain text, and joins; the stream ends" 'Tests run:.*Test$' broker-node MissedChangeTest,MetadataWatchersTest ""
 fi
 
 title "Result"

@@ -21,7 +21,7 @@ public final class RabbitJobs implements Jobs {
     private static final int WORKERS = 10;
     private static final int PREFETCH = 100;
     private static final List<Address> BROKERS =
-            List.of(new Address("127.0.0.1", 15671), new Address("127.0.0.1", 15672), new Address("127.0.0.1", 15673));
+            List.of(new Address("127.0.0.1", 15681), new Address("127.0.0.1", 15682), new Address("127.0.0.1", 15683));
     private static final AMQP.BasicProperties PERSISTENT =
             new AMQP.BasicProperties.Builder().deliveryMode(2).build();
 

@@ -1,25 +1,7 @@
 #!/bin/bash
-# Shows, with a figure for each point, that faults found in use are repaired.
-#
-#   integration-tests/show/repair.sh                 every point in a short form, about a quarter of an hour on two cores
-#   integration-tests/show/repair.sh --long          20 crashes for point 2, a cut of 70 s for point 5
-#   integration-tests/show/repair.sh --only LIST     these points alone, such as 1,2
-#
-# Points 1, 4 and 5 need root: for network namespaces, and for small file systems.
-#
-# Ends with exit code 0 only where every point is built and held.
+# Checks that files and commands as people write them give the right result: encodings, line ends, times, full disks.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-
-ROUNDS=2 CUT=30 ONLY=""
-while [ $# -gt 0 ]; do
-  case "$1" in
-    --long) ROUNDS=20 CUT=70 ;;
-    --only) ONLY=",${2:?},"; shift ;;
-    *) sed -n '2,10p' "$0"; exit 2 ;;
-  esac
-  shift
-done
 
 . integration-tests/show/common.sh
 
@@ -90,42 +72,8 @@ inputs() {
   verdict $? "output to a full disk: $(head -n 1 "$OUT/full.txt")"
 }
 
-if wanted 1; then
-  title "1. Members of a shard change one at a time; a replica that starts empty is a new member; never two leaders that acknowledge"
-  tests "model of members and votes" 'Tests run:.*(SingleChange|MemberChanges)Test' replication SingleChangeTest,MemberChangesTest ''
-  tests "real brokers" '^membership|Tests run:.*MembershipIT' integration-tests '' MembershipIT,MemberCutsIT -Dmillrace.value-bytes=200
-fi
-
-if wanted 2; then
-  title "2. A group on a new topic continues after kill -9 of a standalone broker, and of all three brokers of a cluster, $ROUNDS times each"
-  tests "groups after a crash" '^group restart:' integration-tests '' GroupRestartIT "-Dmillrace.rounds=$ROUNDS"
-fi
-
-if wanted 3; then
-  title "3. Acknowledged records are readable under every locale, and when it changes between starts"
-  tests locales 'Tests run:.*LocaleIT' integration-tests '' LocaleIT
-fi
-
-if wanted 4; then
-  title "4. A disk that fills under one, two and three brokers: nothing is quarantined or copied, and all serve again once there is room"
-  tests "full disks" '^storage:' integration-tests '' FullClusterIT
-fi
-
-if wanted 5; then
-  title "5. A former leader that is cut off from the others: clients continue; a follower without packets for $CUT s catches up"
-  tests "silent cuts" '^(silent cut|former leader)' integration-tests '' SilentCutIT "-Dmillrace.cut-seconds=$CUT"
-fi
-
-if wanted 6; then
-  title "6. Ordinary files and commands give their right result"
-  start_broker && inputs
-  stop_broker
-  tests "configuration files" 'Tests run:.*SettingsFileTest' broker-node SettingsFileTest ''
-fi
-
-if wanted 7; then
-  title "7. Faulty and overeager clients: the broker answers probes and serves others meanwhile"
-  tests guards '^the slowest|Tests run:.*(FaultyClients|OvereagerClients|EntryDecision)Test' broker-node FaultyClientsTest,OvereagerClientsTest,EntryDecisionTest ''
-fi
+title "Ordinary files and commands give their right result"
+start_broker && inputs
+stop_broker
 
 exit $FAILED

@@ -1,0 +1,28 @@
+version: 2
+updates:
+  - package-ecosystem: maven
+    directory: /
+    schedule:
+      interval: weekly
+    groups:
+      # gRPC decides the Netty version, and needs a matching protobuf.
+      grpc:
+        patterns: ["io.grpc:*", "io.netty:*", "com.google.protobuf:*"]
+      build:
+        patterns: ["org.apache.maven.plugins:*"]
+    ignore:
+      # Later versions do not run on JDK 17.
+      - dependency-name: com.google.errorprone:error_prone_core
+        versions: [">= 2.43"]
+  - package-ecosystem: npm
+    directories: [/.ci/lint, /docs/site, /integration-tests/clients/*]
+    schedule:
+      interval: monthly
+  - package-ecosystem: docker
+    directory: /deploy/docker
+    schedule:
+      interval: weekly
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly

@@ -1,0 +1,5 @@
+#!/usr/bin/env bash
+# Downloads the jars of pom.xml into $MR_BENCH_HOME/lib/kafka.
+# shellcheck source=../common.sh
+. "$(dirname "$0")/../common.sh"
+fetch_jars kafka

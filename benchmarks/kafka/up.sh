@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# Starts Apache Kafka on loopback, with the settings of its sample configuration. Node i is broker and controller, on port 19091+i.
+# Environment: NODES=3; KEEP=1 keeps the old data; ONLY=i restarts node i.
+# shellcheck source=../common.sh
+. "$(dirname "$0")/../common.sh"
+nodes="${NODES:-3}"
+run="$MR_BENCH_HOME/run/kafka" data="$MR_BENCH_HOME/data/kafka" logs="$MR_BENCH_HOME/logs/kafka"
+if [ -z "${ONLY:-}" ]; then
+    kill_nodes kafka
+    [ "${KEEP:-}" = 1 ] || rm -rf "$data"
+fi
+mkdir -p "$run" "$data" "$logs"
+
+java=("${JAVA_HOME:+$JAVA_HOME/bin/}java" -cp "$MR_BENCH_HOME/lib/kafka/*" -Dlog4j2.level=INFO)
+voters=""
+for i in $(seq "$nodes"); do voters+="${voters:+,}$i@127.0.0.1:$((19191 + i))"; done
+replicas=$((nodes < 3 ? 1 : 3))
+
+for i in ${ONLY:-$(seq "$nodes")}; do
+    config="$data/node$i.properties"
+    cat >"$config" <<END
+process.roles=broker,controller
+node.id=$i
+controller.quorum.voters=$voters
+controller.listener.names=CONTROLLER
+listeners=PLAINTEXT://127.0.0.1:$((19091 + i)),CONTROLLER://127.0.0.1:$((19191 + i))
+advertised.listeners=PLAINTEXT://127.0.0.1:$((19091 + i))
+log.dirs=$data/node$i
+default.replication.factor=$replicas
+min.insync.replicas=$((replicas / 2 + 1))
+offsets.topic.replication.factor=$replicas
+log.segment.delete.delay.ms=0
+END
+    if [ ! -f "$data/node$i/meta.properties" ]; then
+        "${java[@]}" kafka.tools.StorageTool format -t bXJiZW5jaG1yYmVuY2htcg -c "$config" >"$logs/format$i.log"
+    fi
+    # These are the JVM options of Kafka's own start script.
+    "${java[@]}" -Xms1g -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 \
+        -XX:+ExplicitGCInvokesConcurrent kafka.Kafka "$config" >"$logs/node$i.log" 2>&1 </dev/null &
+    echo $! >"$run/node$i.pid"
+done
+for i in ${ONLY:-$(seq "$nodes")}; do await_port $((19091 + i)) "$logs/node$i.log"; done

@@ -1,0 +1,42 @@
+package io.millrace.bench.compare;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** What the workloads need from a client library. Topics have three replicas. */
+interface Client extends AutoCloseable {
+    int PARTITIONS = 6;
+    int REPLICAS = 3;
+
+    /** Reads all partitions of a topic. */
+    interface Reader extends AutoCloseable {
+        /** Passes the values of the next records to {@code sink}, after a short wait if there are none. */
+        void poll(Consumer<byte[]> sink);
+
+        @Override
+        void close();
+    }
+
+    void createTopic(String topic);
+
+    void deleteTopic(String topic);
+
+    /** Returns the id of the broker that leads partition 0. */
+    int leader(String topic);
+
+    /**
+     * Copies {@code value} before it returns.
+     *
+     * @param partition null leaves the choice to the client
+     * @param done receives null when the record is acknowledged, or the error
+     */
+    void send(String topic, @Nullable Integer partition, byte[] value, Consumer<@Nullable Throwable> done);
+
+    /** Waits for the outcome of all records that were sent. */
+    void flush();
+
+    Reader read(String topic, boolean isFromStart);
+
+    @Override
+    void close();
+}
