@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Examples:",
-            "  source <(millrace completion)                       for this shell",
+            "  source <(millrace completion)                       # enable it in the current shell",
             "  millrace completion > ~/.local/share/bash-completion/completions/millrace"
         })
 final class CompletionCommand extends TerminalCommand {

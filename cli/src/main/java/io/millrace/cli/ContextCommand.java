@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "context",
-        header = "Give names to clusters, and choose the one that commands talk to.",
+        header = "Manage contexts: named connection settings for clusters.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             ContextListCommand.class,
@@ -24,12 +24,11 @@ import picocli.CommandLine.Command;
             "  millrace context use staging",
             "  millrace topic list --context production",
             "",
-            "They are kept in millrace/contexts.properties in the folder for your configuration: ~/.config, or",
-            "XDG_CONFIG_HOME."
+            "Contexts are stored in millrace/contexts.properties under XDG_CONFIG_HOME (default:" + " ~/.config)."
         })
 final class ContextCommand extends CommandGroup {
     ContextCommand() {
-        super("'list', 'use', 'set' or 'delete' must follow");
+        super("missing subcommand: expected list, use, set or delete");
     }
 
     /** Returns the file with this user's contexts. */
@@ -37,13 +36,14 @@ final class ContextCommand extends CommandGroup {
         ContextFile file = ContextFile.of(terminal.environment());
         if (file == null) {
             throw new CliException(
-                    ExitCode.FAILURE, "there is no place for contexts: neither HOME nor XDG_CONFIG_HOME is set");
+                    ExitCode.FAILURE, "cannot locate the contexts file: neither HOME nor XDG_CONFIG_HOME is set");
         }
         return file;
     }
 
     static CliException unknown(String name) {
         return new CliException(
-                ExitCode.NOT_FOUND, "there is no context '" + name + "'; 'millrace context list' shows them");
+                ExitCode.NOT_FOUND,
+                "context '" + name + "' does not exist; run 'millrace context list' to list the contexts");
     }
 }

@@ -10,10 +10,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete",
-        header = "Forget the name of a cluster. The cluster stays as it is.",
+        header = "Delete a context. The cluster is not affected.",
         footer = {"", "Example:", "  millrace context delete staging"})
 final class ContextDeleteCommand extends TerminalCommand {
-    @Parameters(paramLabel = "NAME", description = "As 'millrace context list' shows it.")
+    @Parameters(paramLabel = "NAME", description = "Context name.")
     private String name = "";
 
     @Override
@@ -24,7 +24,7 @@ final class ContextDeleteCommand extends TerminalCommand {
             throw ContextCommand.unknown(name);
         }
         file.write(contexts.without(name));
-        terminal.err().println("forgot " + name);
+        terminal.err().println("deleted context " + name);
         return ExitCode.OK.number();
     }
 }

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "list",
-        header = "Show the clusters that have names.",
+        header = "List contexts.",
         footer = {"", "Examples:", "  millrace context list", "  millrace context list -o json | jq -r .current"})
 final class ContextListCommand extends TerminalCommand {
     @Mixin
@@ -24,7 +24,7 @@ final class ContextListCommand extends TerminalCommand {
             output.printValue(terminal, contexts);
         } else if (contexts.byName().isEmpty()) {
             terminal.err()
-                    .println("There are no contexts yet; 'millrace context set NAME --bootstrap HOST:PORT' makes one.");
+                    .println("No contexts found. Create one with 'millrace context set NAME --bootstrap HOST:PORT'.");
         } else {
             Table table = new Table("IN USE", "CONTEXT", "BROKERS", "FORWARD", "TLS", "NAMESPACE");
             contexts.byName()

@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "set",
-        header = "Give a cluster a name, or a name another cluster.",
+        header = "Create or update a context.",
         footer = {
             "",
             "Examples:",
@@ -28,35 +28,32 @@ import picocli.CommandLine.Spec;
             "  millrace context set tunnel --bootstrap localhost:7070 --forward --use",
             "  millrace context set production --bootstrap 10.0.0.1:7070 --ca certs/ca.pem",
             "",
-            "The first one is in use from then on."
+            "The first context that you create becomes the current context."
         })
 final class ContextSetCommand extends TerminalCommand {
-    @Parameters(paramLabel = "NAME", description = "Letters, digits, - and _.")
+    @Parameters(paramLabel = "NAME", description = "Context name: letters, digits, '-' and '_'.")
     private String name = "";
 
     @Option(
             names = {"-b", "--bootstrap"},
             paramLabel = "HOST:PORT",
             required = true,
-            description = "Brokers to ask first, one or more with commas between them.")
+            description = "Comma-separated list of bootstrap brokers.")
     private String bootstrap = "";
 
     @Option(
             names = "--forward",
-            description = "Talk to these brokers alone, which pass on what others lead: for a port forward, a load"
-                    + " balancer, containers.")
+            description = "Connect only to the bootstrap brokers, which forward requests to the leaders. Use this"
+                    + " behind a port forward or a load balancer, or with containers.")
     private boolean forward;
 
-    @Option(
-            names = "--namespace",
-            paramLabel = "NAME",
-            description = "The namespace of all names; see 'millrace namespace'.")
+    @Option(names = "--namespace", paramLabel = "NAME", description = "Namespace to use; see 'millrace namespace'.")
     private String namespace = "";
 
     @Mixin
     private TlsOptions tls = new TlsOptions();
 
-    @Option(names = "--use", description = "Use it from now on.")
+    @Option(names = "--use", description = "Make this the current context.")
     private boolean use;
 
     @Spec
@@ -66,7 +63,7 @@ final class ContextSetCommand extends TerminalCommand {
     public Integer call() throws IOException {
         if (!Context.isName(name)) {
             throw new ParameterException(
-                    spec.commandLine(), "a context has a name of letters, digits, - and _, not '" + name + "'");
+                    spec.commandLine(), "invalid context name '" + name + "': use only letters, digits, '-' and '_'");
         }
         try {
             var unused = ClientConfig.of(bootstrap);
@@ -84,7 +81,9 @@ final class ContextSetCommand extends TerminalCommand {
                                 tls.config(Map.of(), null),
                                 ConnectionOptions.checkedNamespace(namespace)));
         file.write(use ? next.using(name) : next);
-        terminal.err().println(name + " is " + bootstrap + (use || name.equals(next.current()) ? ", and in use" : ""));
+        terminal.err()
+                .println("set context " + name + " to " + bootstrap
+                        + (use || name.equals(next.current()) ? " (current context)" : ""));
         return ExitCode.OK.number();
     }
 }

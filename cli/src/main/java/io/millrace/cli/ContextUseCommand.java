@@ -10,10 +10,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "use",
-        header = "Have commands talk to this cluster from now on.",
+        header = "Switch to a context.",
         footer = {"", "Example:", "  millrace context use staging"})
 final class ContextUseCommand extends TerminalCommand {
-    @Parameters(paramLabel = "NAME", description = "As 'millrace context list' shows it.")
+    @Parameters(paramLabel = "NAME", description = "Context name.")
     private String name = "";
 
     @Override
@@ -24,9 +24,11 @@ final class ContextUseCommand extends TerminalCommand {
             throw ContextCommand.unknown(name);
         }
         file.write(contexts.using(name));
-        terminal.err().println("using " + name);
+        terminal.err().println("switched to context " + name);
         if (!terminal.environment().getOrDefault("MILLRACE_BOOTSTRAP", "").isEmpty()) {
-            terminal.err().println("The variable MILLRACE_BOOTSTRAP is set, and goes before it: unset it.");
+            terminal.err()
+                    .println(
+                            "MILLRACE_BOOTSTRAP is set and overrides the current context. Unset it to use the context.");
         }
         return ExitCode.OK.number();
     }

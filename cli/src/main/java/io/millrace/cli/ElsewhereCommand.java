@@ -20,14 +20,13 @@ abstract class ElsewhereCommand implements Callable<Integer> {
     public Integer call() {
         throw new CliException(
                 ExitCode.USAGE,
-                "'" + spec.name()
-                        + "' belongs to the broker's program: start it through the launcher, as in ./millrace "
-                        + spec.name() + " " + String.join(" ", arguments));
+                "'" + spec.name() + "' must be started through the launcher script: ./millrace " + spec.name() + " "
+                        + String.join(" ", arguments));
     }
 
     @Command(name = "broker", header = "Run a broker (see: millrace broker --help).")
     static final class Broker extends ElsewhereCommand {}
 
-    @Command(name = "inspect", header = "Look into the files of a stopped broker (see: millrace inspect --help).")
+    @Command(name = "inspect", header = "Inspect a stopped broker's files (see: millrace inspect --help).")
     static final class Inspect extends ElsewhereCommand {}
 }

@@ -13,10 +13,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "help",
-        header = "Show how a command is used.",
+        header = "Show help for a command.",
         footer = {"", "Examples:", "  millrace help produce", "  millrace help topic create"})
 final class HelpCommand implements Callable<Integer> {
-    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "Its name; none: all commands.")
+    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "Command name. Omit it to list all commands.")
     private List<String> path = new ArrayList<>();
 
     @Spec
@@ -28,7 +28,7 @@ final class HelpCommand implements Callable<Integer> {
         for (String name : path) {
             CommandLine deeper = line.getSubcommands().get(name);
             if (deeper == null) {
-                throw new ParameterException(line, "there is no command '" + String.join(" ", path) + "'");
+                throw new ParameterException(line, "unknown command '" + String.join(" ", path) + "'");
             }
             line = deeper;
         }

@@ -95,8 +95,7 @@ public final class Main {
         terminal.err().println(terminal.errStyle().bad("millrace: ") + error.getMessage());
         UnmatchedArgumentException.printSuggestions(error, terminal.err());
         terminal.err()
-                .println("'" + error.getCommandLine().getCommandSpec().qualifiedName()
-                        + " --help' shows how it is used.");
+                .println("Run '" + error.getCommandLine().getCommandSpec().qualifiedName() + " --help' for usage.");
         return ExitCode.USAGE.number();
     }
 

@@ -74,9 +74,9 @@ import picocli.CommandLine.Spec;
         description = "A distributed commit log: ordered, durable, replayable streams of records.",
         footer = {
             "",
-            "First steps:",
-            "  millrace demo                          200,000 real events through a broker, checked",
-            "  millrace broker --data ./data          starts a broker here",
+            "Getting started:",
+            "  millrace demo                          # write and verify 200,000 events",
+            "  millrace broker --data ./data          # start a local broker",
             "  millrace topic create flights --partitions 8",
             "  millrace produce flights events.ndjson --key /origin --timestamp /date",
             "  millrace consume flights --max 10"

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "version",
-        header = "Print the version of Millrace and of the Java it runs on.",
+        header = "Print the Millrace and Java versions.",
         footer = {"", "Example:", "  millrace version"})
 final class VersionCommand extends TerminalCommand {
     @Override

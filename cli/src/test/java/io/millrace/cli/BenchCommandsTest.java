@@ -32,8 +32,7 @@ class BenchCommandsTest {
                 .as(fake.err())
                 .isZero();
         assertThat(fake.out())
-                .containsPattern(
-                        "topic +bench-[0-9a-f]{8} \\(2 partitions, replication 1, made for this and deleted\\)")
+                .containsPattern("topic +bench-[0-9a-f]{8} \\(2 partitions, replication 1, temporary\\)")
                 .containsPattern("records +[1-9][0-9,]* stored in ")
                 .contains("until a record is acknowledged: half within ");
         MillraceClient client = millrace.client();
@@ -60,7 +59,7 @@ class BenchCommandsTest {
                 .isZero();
         assertThat(fake.out())
                 .containsPattern("records +[1-9][0-9,]* read in ")
-                .contains("from the sender to the reader")
+                .contains("from producer to consumer")
                 .containsPattern("up to \\S+ m?s █+ ");
     }
 

@@ -59,7 +59,7 @@ class CommandLineTest {
         assertThat(fake.out())
                 .contains("Usage: millrace")
                 .containsPattern("Examples?:\n  (source <\\()?(.*\\| )?millrace ")
-                .contains("Exit codes:\n  0   done");
+                .contains("Exit codes:\n  0   success");
         assertThat(fake.out().lines())
                 .allSatisfy(line -> assertThat(line.length()).isLessThanOrEqualTo(100));
         assertThat(fake.err()).isEmpty();
@@ -112,14 +112,14 @@ class CommandLineTest {
             value = {
                 "                                                    | Usage: millrace",
                 "prodce                                              | Did you mean: millrace produce",
-                "topic                                               | one of create, list",
-                "group                                               | 'list', 'describe', 'explain', 'positions',"
-                        + " 'reset', 'pause', 'resume', 'export', 'import' or 'delete' must follow",
-                "group delete billing                                | give --yes",
-                "group reset billing                                 | say where to",
-                "group reset billing --to start --back 2h            | say where to",
+                "topic                                               | missing subcommand: expected create, list",
+                "group                                               | expected list, describe, explain, positions,"
+                        + " reset, pause, resume, export, import or delete",
+                "group delete billing                                | use --yes",
+                "group reset billing                                 | specify either --to",
+                "group reset billing --to start --back 2h            | specify either --to",
                 "group reset billing --back soon                     | 'soon' is not a duration with its unit",
-                "group pause billing --partitions 1                  | --partitions needs --topic",
+                "group pause billing --partitions 1                  | --partitions requires --topic",
                 "topic create                                        | Missing required parameter: 'TOPIC'",
                 "topic create t --partitions x                       | 'x' is not an int",
                 "topic create t --partitions -1                      | --partitions must be 1 or more",
@@ -128,13 +128,13 @@ class CommandLineTest {
                 "topic create t --placement best                     | expected one of [RANGES, MODULO, CLIENT]",
                 "topic alter t                                       | nothing to change",
                 "topic alter t --set a=1 --reset a                   | cannot be set and reset",
-                "topic delete t                                      | give --yes",
-                "topic trim t --before end                           | give --yes to delete them, or --dry-run",
+                "topic delete t                                      | use --yes",
+                "topic trim t --before end                           | --yes to delete them or --dry-run",
                 "topic trim t --before later --yes                   | expected start, end, offset:N or time:T",
                 "consume t --from yesterday                          | expected start, end, offset:N or time:T",
                 "consume t --from offset:-1 --partition 0            | offset must be 0 or more",
-                "consume t --from offset:x --partition 0             | an offset is a whole number",
-                "consume t --from offset:5                           | needs --partition N",
+                "consume t --from offset:x --partition 0             | must be a non-negative integer",
+                "consume t --from offset:5                           | requires exactly one --partition",
                 "consume t --from time:2001-01-08T00:00              | is no time without a zone",
                 "consume t --max -1                                  | --max must be 0 or more",
                 "consume t --partition -1                            | --partition must be 0 or more",
@@ -142,9 +142,9 @@ class CommandLineTest {
                 "tail                                                | Missing required parameter: 'TOPIC'",
                 "tail t --from offset:5                              | use 'millrace consume'",
                 "tail t --grep (                                     | --grep: Unclosed group",
-                "produce t --format lines --key /a                   | are for JSON and CSV",
-                "produce t --key-separator :                         | needs --format lines",
-                "produce t --key a                                   | begins with a slash",
+                "produce t --format lines --key /a                   | require JSON or CSV input",
+                "produce t --key-separator :                         | requires --format lines",
+                "produce t --key a                                   | must start with a slash",
                 "produce t --header a                                | --header must be KEY=VALUE",
                 "produce t --header millrace-delay-millis=10s        | must be a whole number of milliseconds",
                 "produce t --header millrace-priority=99             | must be a whole number from 0 to 31",
@@ -157,12 +157,12 @@ class CommandLineTest {
                 "topic list --timeout 0                              | --timeout must be between",
                 "topic list --bootstrap nowhere:port                 | --bootstrap nowhere:port",
                 "topic list --bootstrap http://127.0.0.1:7070        | leave out",
-                "topic list --bootstrap a:1 --context b              | give one of them",
-                "context                                             | 'list', 'use', 'set' or 'delete' must follow",
-                "context set a.b --bootstrap a:1                     | a name of letters, digits",
+                "topic list --bootstrap a:1 --context b              | cannot be used together",
+                "context                                             | expected list, use, set or delete",
+                "context set a.b --bootstrap a:1                     | use only letters, digits",
                 "context set a --bootstrap nowhere:port              | --bootstrap nowhere:port",
                 "broker --data x                                     | ./millrace broker --data x",
-                "demo                                                | run it as ./millrace demo"
+                "demo                                                | launcher script: ./millrace demo"
             })
     void refusesWrongCommandLines(String line, String message) {
         int exitCode = line == null ? run() : run(line.split(" +"));
@@ -174,7 +174,7 @@ class CommandLineTest {
     @Test
     void saysThatThereIsNoSuchFileBeforeItConnects(@TempDir Path folder) {
         assertThat(run("produce", "t", folder.resolve("none").toString())).isEqualTo(ExitCode.NOT_FOUND.number());
-        assertThat(fake.err()).contains("there is no file " + folder.resolve("none"));
+        assertThat(fake.err()).contains("file not found: " + folder.resolve("none"));
     }
 
     @Test

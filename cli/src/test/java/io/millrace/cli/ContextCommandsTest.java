@@ -82,12 +82,12 @@ class ContextCommandsTest {
     @Test
     void saysWhatIsWrongWithAContext() throws Exception {
         assertThat(run("context", "use", "nowhere")).isEqualTo(ExitCode.NOT_FOUND.number());
-        assertThat(fake.err()).contains("there is no context 'nowhere'");
+        assertThat(fake.err()).contains("context 'nowhere' does not exist");
         assertThat(run("topic", "list", "--context", "nowhere")).isEqualTo(ExitCode.NOT_FOUND.number());
         Path file = home.resolve(".config/millrace/contexts.properties");
         Files.createDirectories(file.getParent());
         Files.writeString(file, "a=\\u12x");
         assertThat(run("topic", "list")).isEqualTo(ExitCode.FAILURE.number());
-        assertThat(fake.err()).contains(file.toString(), "correct it, or delete it");
+        assertThat(fake.err()).contains(file.toString(), "fix or delete the file");
     }
 }

@@ -81,7 +81,7 @@ class LiveCommandsTest {
                 .isEqualTo("\u001b[2m1970-01-01T00:00:00Z " + orders
                         + "/0 1\u001b[0m \u001b[1mbob\u001b[0m \u001b[31mmilk\u001b[0m\\n\\x1b[2J"
                         + " \u001b[2msource=till\u001b[0m\n");
-        assertThat(fake.err()).contains("watching 2 partitions; Ctrl-C ends it");
+        assertThat(fake.err()).contains("following 2 partitions; press Ctrl-C to stop");
     }
 
     @Test
@@ -137,7 +137,7 @@ class LiveCommandsTest {
                 .isZero();
         assertThat(run(fake.plain(), "consume", orders, "--partition", "0", "--from", "offset:3"))
                 .isEqualTo(ExitCode.REFUSED.number());
-        assertThat(fake.err()).contains("offset 3 is beyond the end, which is 2");
+        assertThat(fake.err()).contains("offset 3 is beyond the end offset 2");
     }
 
     @Test
@@ -145,7 +145,7 @@ class LiveCommandsTest {
         String queue = millrace.name("late");
         assertThat(run(fake.plain(), "queue", "create", queue, "--topic", orders))
                 .isZero();
-        assertThat(fake.err()).contains("3 records of the topic are left out, which --from-start includes");
+        assertThat(fake.err()).contains("3 records already in the topic are skipped (use --from-start");
     }
 
     @Test
@@ -200,8 +200,8 @@ class LiveCommandsTest {
         assertThat(run(timed, args)).as(fake.out()).isIn(0, 1);
         assertThat(fake.out())
                 .contains("\"subject\" : \"java\"", "\"subject\" : \"open files\"", "\"subject\" : \"ports\"")
-                .contains("forces a write in ", "broker 1 at " + millrace.bootstrap() + " answers in ")
-                .containsPattern("broker 1 (has this machine's time|is .* this machine)");
+                .contains("fsync latency: median ", "broker 1 at " + millrace.bootstrap() + " responded in ")
+                .containsPattern("the clock of broker 1 is .* this machine");
     }
 
     @Test
@@ -214,10 +214,10 @@ class LiveCommandsTest {
     void saysWhatCannotBeImported() {
         assertThat(run(fake.with("{\"a\":1}", Map.of(), false), "group", "import", "-"))
                 .isEqualTo(ExitCode.REFUSED.number());
-        assertThat(fake.err()).contains("the standard input does not hold positions");
+        assertThat(fake.err()).contains("the standard input is not in the format written by");
         String elsewhere = "{\"group\":\"g\",\"positions\":[{\"topic\":\"nowhere\",\"partition\":0,\"position\":1}]}";
         assertThat(run(fake.with(elsewhere, Map.of(), false), "group", "import", "-"))
                 .isEqualTo(ExitCode.FAILURE.number());
-        assertThat(fake.out()).contains("there is no such partition");
+        assertThat(fake.out()).contains("the partition does not exist");
     }
 }

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "allow",
-        header = "Allow a user to do something.",
+        header = "Add an ACL rule that allows an operation.",
         footer = {
             "",
             "Examples:",
@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
             "  millrace allow ci manage namespace acme",
             "  millrace allow role:ops manage cluster",
             "",
-            "'millrace rules list' shows the rules, 'millrace why' the one that decides."
+            "Use 'millrace rules list' to list the rules, and 'millrace why' to see which rule applies."
         })
 public final class AllowCommand extends RuleChange {
     @Override

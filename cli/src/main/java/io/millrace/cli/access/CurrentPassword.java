@@ -14,7 +14,7 @@ final class CurrentPassword {
     @Option(
             names = "--current-password-file",
             paramLabel = "FILE",
-            description = "A file whose first line is your own password. Administrators need none.")
+            description = "File whose first line is your current password. Not required for administrators.")
     private @Nullable Path file;
 
     /**
@@ -29,7 +29,7 @@ final class CurrentPassword {
         Console console = terminal.inIsTerminal() ? System.console() : null;
         return console == null || !isNeeded(caller)
                 ? ""
-                : PasswordOptions.ask(console, "Current password of " + caller.name() + ": ");
+                : PasswordOptions.ask(console, "Current password for " + caller.name() + ": ");
     }
 
     static boolean isNeeded(Access.Identity caller) {

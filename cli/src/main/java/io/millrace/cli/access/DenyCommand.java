@@ -7,14 +7,14 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "deny",
-        header = "Deny a user something that other rules allow.",
+        header = "Add an ACL rule that denies an operation. It overrides allow rules.",
         footer = {
             "",
             "Examples:",
             "  millrace deny billing read topic 'orders-*'",
             "  millrace deny role:ops manage cluster",
             "",
-            "'millrace rules list' shows the rules, 'millrace why' the one that decides."
+            "Use 'millrace rules list' to list the rules, and 'millrace why' to see which rule applies."
         })
 public final class DenyCommand extends RuleChange {
     @Override

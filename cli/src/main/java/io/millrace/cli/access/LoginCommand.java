@@ -14,9 +14,10 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "login",
-        header = "Log in to a cluster. Further commands use the login.",
-        description = "The login ends after 12 hours. It is stored in millrace/tokens.properties in the folder for your"
-                + " configuration, which only you can read.",
+        header = "Log in to a cluster.",
+        description = "Subsequent commands use the session, which expires after 12 hours. Its token is stored"
+                + " in millrace/tokens.properties in your configuration directory, and only you can read"
+                + " that file.",
         footer = {
             "",
             "Examples:",
@@ -29,7 +30,7 @@ public final class LoginCommand extends ClientCommand {
             names = {"-u", "--user"},
             paramLabel = "NAME",
             required = true,
-            description = "The user.")
+            description = "User name.")
     private String user = "";
 
     @Mixin
@@ -42,7 +43,8 @@ public final class LoginCommand extends ClientCommand {
         terminal.err().println("logged in as " + user + " until " + login.expires());
         if (connection.namesLogin(terminal)) {
             terminal.err()
-                    .println("commands with a certificate or a token file, such as this one, do not use the login");
+                    .println("commands that specify a certificate or a token file, as this one does, do not use this"
+                            + " session");
         }
         return ExitCode.OK;
     }
@@ -51,7 +53,7 @@ public final class LoginCommand extends ClientCommand {
         TokenFile file = TokenFile.of(terminal.environment());
         if (file == null) {
             throw new CliException(
-                    ExitCode.FAILURE, "there is no place for logins: neither HOME nor XDG_CONFIG_HOME is set");
+                    ExitCode.FAILURE, "cannot locate the token file: neither HOME nor XDG_CONFIG_HOME is set");
         }
         return file;
     }

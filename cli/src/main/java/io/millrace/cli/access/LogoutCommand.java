@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "logout",
-        header = "End the login of 'millrace login'.",
+        header = "End the current login session.",
         footer = {"", "Examples:", "  millrace logout"})
 public final class LogoutCommand extends ClientCommand {
     @Override
@@ -17,7 +17,7 @@ public final class LogoutCommand extends ClientCommand {
         try {
             client.access().logout();
         } catch (InvalidRequestException e) {
-            terminal.err().println("the login had ended already");
+            terminal.err().println("the session has already ended");
         }
         if (!connection.namesLogin(terminal)) {
             LoginCommand.file(terminal).set(connection.target(terminal).bootstrap(), null);

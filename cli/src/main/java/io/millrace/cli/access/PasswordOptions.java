@@ -18,8 +18,8 @@ final class PasswordOptions {
     @Option(
             names = "--password-file",
             paramLabel = "FILE",
-            description = "A file whose first line is the password. Else the command asks for it, or reads the first"
-                    + " line of its input.")
+            description = "File whose first line is the password. By default, the command prompts for the password"
+                    + " or reads it from the first line of standard input.")
     private @Nullable Path file;
 
     /** @param isNew whether to ask twice */
@@ -32,9 +32,9 @@ final class PasswordOptions {
             String line = new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
             return line == null ? "" : line;
         }
-        String password = ask(console, "Password of " + user + ": ");
-        if (isNew && !ask(console, "Again: ").equals(password)) {
-            throw new CliException(ExitCode.USAGE, "the two passwords differ");
+        String password = ask(console, "Password for " + user + ": ");
+        if (isNew && !ask(console, "Confirm password: ").equals(password)) {
+            throw new CliException(ExitCode.USAGE, "the passwords do not match");
         }
         return password;
     }

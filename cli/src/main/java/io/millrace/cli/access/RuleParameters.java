@@ -22,40 +22,46 @@ final class RuleParameters {
     @Parameters(
             index = "0",
             paramLabel = "USER",
-            description = "A user, role:NAME, or * for every user. Write user:NAME if the name contains a colon.")
+            description = "A user name, role:NAME, or * for all users. Use user:NAME if the name contains a colon.")
     private String subject = "";
 
     @Parameters(
             index = "1",
             paramLabel = "ACTION",
-            description = "read, write or manage (everything); or one operation: create, delete, alter, describe,"
-                    + " describe_configs, alter_configs, monitor.")
+            description = "read, write, manage (all operations), or a single operation: create, delete, alter,"
+                    + " describe, describe_configs, alter_configs or monitor.")
     private String action = "";
 
     @Parameters(
             index = "2",
             paramLabel = "KIND",
-            description = "topic, group, queue, transaction, namespace or cluster.")
+            description = "Resource type: topic, group, queue, transaction, namespace or cluster.")
     private Kind kind = Kind.TOPIC;
 
     @Parameters(
             index = "3",
             arity = "0..1",
             paramLabel = "NAME",
-            description = "A name, the beginning of names (orders-*), or * for all. The cluster has none.")
+            description = "Resource name, a prefix (orders-*), or * for all. Omit it for the cluster.")
     private @Nullable String name;
 
-    @Option(names = "--from", paramLabel = "ADDRESS", defaultValue = "", description = "Only from this IP address.")
+    @Option(
+            names = "--from",
+            paramLabel = "ADDRESS",
+            defaultValue = "",
+            description = "Apply the rule only to clients with this IP address.")
     private String address = "";
 
-    @Option(names = "--exact", description = "NAME is a whole name, although it ends with *.")
+    @Option(names = "--exact", description = "Treat NAME as a literal name even if it ends with *.")
     private boolean isExact;
 
     /** Returns the rules, or throws {@link IllegalArgumentException} with what is wrong. */
     List<Rule> rules(boolean isDenied) {
         if (kind == Kind.CLUSTER ? name != null : name == null || name.isEmpty()) {
             throw new IllegalArgumentException(
-                    kind == Kind.CLUSTER ? "the cluster has no name" : "a name or * must follow");
+                    kind == Kind.CLUSTER
+                            ? "NAME must be omitted for the resource type cluster"
+                            : "missing resource name: specify a name or *");
         }
         String text = name == null ? "" : name;
         boolean isPrefix = text.endsWith("*") && !isExact;
@@ -88,7 +94,8 @@ final class RuleParameters {
         try {
             return Operation.valueOf(word.toUpperCase(Locale.ROOT).replace('-', '_'));
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("'" + word + "' is no action; read, write and manage are", e);
+            throw new IllegalArgumentException(
+                    "unknown action '" + word + "'; expected read, write, manage or a single operation", e);
         }
     }
 

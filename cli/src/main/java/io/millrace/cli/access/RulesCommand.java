@@ -5,12 +5,12 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "rules",
-        header = "Show, test and remove the rules of 'millrace allow' and 'millrace deny'.",
+        header = "List, test and remove ACL rules.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {RulesListCommand.class, RulesRemoveCommand.class, RulesTestCommand.class},
         footer = {"", "Examples:", "  millrace rules list", "  millrace rules remove billing read topic 'orders-*'"})
 public final class RulesCommand extends CommandGroup {
     public RulesCommand() {
-        super("'list', 'remove' or 'test' must follow");
+        super("missing subcommand: expected list, remove or test");
     }
 }

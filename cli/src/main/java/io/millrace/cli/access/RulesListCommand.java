@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "list",
-        header = "Show all rules, each as the command that creates it.",
+        header = "List all ACL rules, in the syntax of 'allow' and 'deny'.",
         footer = {"", "Examples:", "  millrace rules list", "  millrace rules list -o json"})
 final class RulesListCommand extends ListingCommand {
     @Override

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "remove",
-        header = "Remove the rules that 'allow' or 'deny' created with the same words.",
+        header = "Remove the rules that 'allow' or 'deny' created with the same arguments.",
         footer = {
             "",
             "Examples:",
@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
             "  millrace rules remove --deny bob write topic payments"
         })
 final class RulesRemoveCommand extends RuleChange {
-    @Option(names = "--deny", description = "The rule denies.")
+    @Option(names = "--deny", description = "Remove deny rules instead of allow rules.")
     private boolean isDenied;
 
     @Override

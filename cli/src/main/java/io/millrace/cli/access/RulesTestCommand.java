@@ -15,11 +15,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "test",
-        header = "Check that the rules allow and refuse what a file expects.",
+        header = "Test the ACL rules against a file of expected results.",
         description = {
-            "Each line of the file has the form 'allowed|refused USER ACTION KIND [NAME]'. Empty lines, and those that begin"
-                    + " with #, are ignored.",
-            "The exit code is 1 if a line does not hold, so a build can check the rules of a cluster."
+            "Each line of the file has the form 'allowed|refused USER ACTION KIND [NAME]'. Empty"
+                    + " lines and lines that start with # are ignored.",
+            "Exits with 1 if any expectation is not met, so you can use the command in CI."
         },
         footer = {
             "",
@@ -34,7 +34,7 @@ final class RulesTestCommand extends ClientCommand {
     private static final String ALLOWED = "allowed";
     private static final String REFUSED = "refused";
 
-    @Parameters(paramLabel = "FILE", description = "The file with what you expect.")
+    @Parameters(paramLabel = "FILE", description = "File with the expected results.")
     private Path file = Path.of("");
 
     private final List<Expectation> expectations = new ArrayList<>();
@@ -48,7 +48,7 @@ final class RulesTestCommand extends ClientCommand {
         try {
             lines = Files.readAllLines(file);
         } catch (IOException e) {
-            throw usage(file + " cannot be read: " + e);
+            throw usage("cannot read " + file + ": " + e);
         }
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i).strip();
@@ -62,14 +62,15 @@ final class RulesTestCommand extends ClientCommand {
             }
         }
         if (expectations.isEmpty()) {
-            throw usage(file + " expects nothing");
+            throw usage(file + " contains no expectations");
         }
     }
 
     private static Expectation parse(String line) {
         String[] words = line.split("\\s+", 5); // the name is the rest of the line
         if (words.length < 4 || !(words[0].equals(ALLOWED) || words[0].equals(REFUSED))) {
-            throw new IllegalArgumentException("'" + line + "' is not 'allowed|refused USER ACTION KIND [NAME]'");
+            throw new IllegalArgumentException(
+                    "invalid line '" + line + "': expected 'allowed|refused USER ACTION KIND [NAME]'");
         }
         Access.Operation operation = RuleParameters.operation(words[2]);
         Access.Kind kind;
@@ -77,10 +78,13 @@ final class RulesTestCommand extends ClientCommand {
             kind = Access.Kind.valueOf(words[3].toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "'" + words[3] + "' is not topic, group, queue, transaction, namespace or cluster", e);
+                    "unknown resource type '" + words[3]
+                            + "': expected topic, group, queue, transaction, namespace or cluster",
+                    e);
         }
         if (operation == Access.Operation.ALL || (kind == Access.Kind.CLUSTER) != (words.length == 4)) {
-            throw new IllegalArgumentException("one operation, and the name of one resource, are necessary");
+            throw new IllegalArgumentException(
+                    "specify a single operation and one resource name (no name for the cluster)");
         }
         return new Expectation(
                 line, words[0].equals(ALLOWED), words[1], operation, kind, words.length == 4 ? "" : words[4]);

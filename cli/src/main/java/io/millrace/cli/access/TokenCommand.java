@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "token",
-        header = "Manage the tokens with which programs log in.",
+        header = "Manage access tokens for applications.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {TokenCreateCommand.class, TokenListCommand.class, TokenRevokeCommand.class},
         footer = {
@@ -17,6 +17,6 @@ import picocli.CommandLine.Command;
         })
 public final class TokenCommand extends CommandGroup {
     public TokenCommand() {
-        super("'create', 'list' or 'revoke' must follow");
+        super("missing subcommand: expected create, list or revoke");
     }
 }

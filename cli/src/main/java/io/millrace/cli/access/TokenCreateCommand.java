@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "create",
-        header = "Create a token, and print it. It cannot be shown again.",
+        header = "Create a token and print it. The token is shown only once.",
         footer = {
             "",
             "Examples:",
@@ -26,24 +26,28 @@ final class TokenCreateCommand extends ClientCommand {
             names = {"-u", "--user"},
             paramLabel = "NAME",
             defaultValue = "",
-            description = "The user whose rights the token gives. Default: your own.")
+            description = "User that the token authenticates as. Default: the current user.")
     private String user = "";
 
-    @Option(names = "--name", paramLabel = "TEXT", defaultValue = "", description = "What it is for.")
+    @Option(
+            names = "--name",
+            paramLabel = "TEXT",
+            defaultValue = "",
+            description = "Label that describes the token's purpose.")
     private String name = "";
 
     @Option(
             names = "--days",
             paramLabel = "DAYS",
             defaultValue = "90",
-            description = "How long it is valid. Default: ${DEFAULT-VALUE}.")
+            description = "Validity period in days. Default: ${DEFAULT-VALUE}.")
     private int days;
 
     @Option(
             names = "--lifetime",
             paramLabel = "DURATION",
             converter = Quantities.Span.class,
-            description = "The same for less than a day, such as 15m.")
+            description = "Validity period as a duration, such as 15m. Overrides --days.")
     private @Nullable Duration lifetime;
 
     @Mixin
@@ -66,9 +70,8 @@ final class TokenCreateCommand extends ClientCommand {
         terminal.err().println("valid until " + token.expires());
         if (proof.isEmpty() && CurrentPassword.isNeeded(caller)) {
             terminal.err()
-                    .println(
-                            "The token ends with your login. For one that does not, add --current-password-file, or ask"
-                                    + " an administrator.");
+                    .println("This token expires with your login session. For a longer-lived token, add"
+                            + " --current-password-file or contact an administrator.");
         }
         return ExitCode.OK;
     }

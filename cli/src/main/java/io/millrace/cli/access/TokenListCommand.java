@@ -11,14 +11,14 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "list",
-        header = "Show tokens and logins, without their secrets.",
+        header = "List tokens and login sessions. Secrets are not shown.",
         footer = {"", "Examples:", "  millrace token list", "  millrace token list --user '*'"})
 final class TokenListCommand extends ListingCommand {
     @Option(
             names = {"-u", "--user"},
             paramLabel = "NAME",
             defaultValue = "",
-            description = "The user, or * for all. Default: yourself.")
+            description = "User name, or * for all users. Default: the current user.")
     private String user = "";
 
     @Override

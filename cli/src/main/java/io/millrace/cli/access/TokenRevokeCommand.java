@@ -8,10 +8,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "revoke",
-        header = "End a token or login.",
+        header = "Revoke a token or a login session.",
         footer = {"", "Examples:", "  millrace token revoke 5f0c33d1a2b4e6f8"})
 final class TokenRevokeCommand extends ClientCommand {
-    @Parameters(paramLabel = "ID", description = "See 'millrace token list'.")
+    @Parameters(paramLabel = "ID", description = "Token ID, as shown by 'millrace token list'.")
     private String id = "";
 
     @Override

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "alter",
-        header = "Change the roles of a user, its namespace, or whether it is an administrator or disabled.",
+        header = "Change a user's roles, namespace, administrator status or disabled status.",
         footer = {
             "",
             "Examples:",
@@ -21,29 +21,34 @@ import picocli.CommandLine.Parameters;
             "  millrace user alter bob --disabled=true"
         })
 final class UserAlterCommand extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "The user.")
+    @Parameters(paramLabel = "NAME", description = "User name.")
     private String name = "";
 
-    @Option(names = "--add-role", paramLabel = "ROLE", description = "May be repeated.")
+    @Option(names = "--add-role", paramLabel = "ROLE", description = "Role to add. May be repeated.")
     private List<String> added = new ArrayList<>();
 
-    @Option(names = "--remove-role", paramLabel = "ROLE", description = "May be repeated.")
+    @Option(names = "--remove-role", paramLabel = "ROLE", description = "Role to remove. May be repeated.")
     private List<String> removed = new ArrayList<>();
 
-    @Option(names = "--admin", arity = "1", paramLabel = "true|false", description = "Whether it may do everything.")
+    @Option(
+            names = "--admin",
+            arity = "1",
+            paramLabel = "true|false",
+            description = "Grant or revoke administrator privileges.")
     private @Nullable Boolean isAdministrator;
 
     @Option(
             names = "--disabled",
             arity = "1",
             paramLabel = "true|false",
-            description = "Whether its logins are refused. Its tokens and rules are kept.")
+            description = "Disable or enable the user. A disabled user cannot log in, but keeps its tokens and ACL"
+                    + " rules.")
     private @Nullable Boolean isDisabled;
 
     @Option(
             names = "--move-to",
             paramLabel = "NAMESPACE",
-            description = "The namespace of its clients that name none. Its rules stay where they are.")
+            description = "New default namespace for the user's clients. Existing ACL rules are not moved.")
     private @Nullable String namespace;
 
     @Override
@@ -53,7 +58,7 @@ final class UserAlterCommand extends ClientCommand {
                 && isAdministrator == null
                 && isDisabled == null
                 && namespace == null) {
-            throw usage("--add-role, --remove-role, --admin, --disabled or --move-to must follow");
+            throw usage("nothing to change: specify --add-role, --remove-role, --admin, --disabled or --move-to");
         }
     }
 

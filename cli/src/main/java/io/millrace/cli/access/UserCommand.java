@@ -23,6 +23,6 @@ import picocli.CommandLine.Command;
         })
 public final class UserCommand extends CommandGroup {
     public UserCommand() {
-        super("'create', 'list', 'password', 'alter' or 'delete' must follow");
+        super("missing subcommand: expected create, list, password, alter or delete");
     }
 }

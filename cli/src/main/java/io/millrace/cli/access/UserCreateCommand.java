@@ -15,8 +15,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "create",
         header = "Create a user.",
-        description = "A password has at least 12 characters. Programs need none: 'millrace token create' makes a token"
-                + " for them. The user belongs to the namespace of this command.",
+        description = "Passwords must have at least 12 characters. Applications can use a token from 'millrace"
+                + " token create' instead. The user is created in the current namespace.",
         footer = {
             "",
             "Examples:",
@@ -27,24 +27,29 @@ import picocli.CommandLine.Parameters;
             "  millrace user create billing --method certificate"
         })
 final class UserCreateCommand extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "User name.")
     private String name = "";
 
-    @Option(names = "--admin", description = "The user may do everything.")
+    @Option(names = "--admin", description = "Make the user an administrator, with all permissions.")
     private boolean isAdministrator;
 
-    @Option(names = "--role", paramLabel = "ROLE", description = "A role, for rules. May be repeated.")
+    @Option(
+            names = "--role",
+            paramLabel = "ROLE",
+            description = "Role to assign, for use in ACL rules. May be repeated.")
     private List<String> roles = new ArrayList<>();
 
-    @Option(names = "--no-password", description = "The user has tokens only.")
+    @Option(
+            names = "--no-password",
+            description = "Create the user without a password. It can authenticate only with tokens.")
     private boolean isWithoutPassword;
 
     @Option(
             names = "--method",
             paramLabel = "METHOD",
             defaultValue = "password",
-            description = "How the user logs in: password (or tokens), certificate, or oidc (tokens of an identity"
-                    + " provider). Default: ${DEFAULT-VALUE}.")
+            description = "Authentication method: password (or tokens), certificate, or oidc (tokens from an"
+                    + " identity provider). Default: ${DEFAULT-VALUE}.")
     private Access.Method method = Access.Method.PASSWORD;
 
     @Mixin

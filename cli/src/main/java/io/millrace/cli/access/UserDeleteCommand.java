@@ -8,10 +8,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete",
-        header = "Delete a user with its tokens and the rules that allow it something.",
+        header = "Delete a user, its tokens and its allow rules.",
         footer = {"", "Examples:", "  millrace user delete bob"})
 final class UserDeleteCommand extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "The user.")
+    @Parameters(paramLabel = "NAME", description = "User name.")
     private String name = "";
 
     @Override

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "list",
-        header = "Show all users.",
+        header = "List users.",
         footer = {"", "Examples:", "  millrace user list", "  millrace user list -o json"})
 final class UserListCommand extends ListingCommand {
     @Override

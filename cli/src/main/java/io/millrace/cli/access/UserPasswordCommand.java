@@ -10,10 +10,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "password",
-        header = "Set a user's password, which ends its logins.",
+        header = "Set a user's password and end the user's login sessions.",
         footer = {"", "Examples:", "  millrace user password ann"})
 final class UserPasswordCommand extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "The user.")
+    @Parameters(paramLabel = "NAME", description = "User name.")
     private String name = "";
 
     @Mixin

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "whoami",
-        header = "Show the user whose rights commands have.",
+        header = "Show the current user.",
         footer = {"", "Examples:", "  millrace whoami"})
 public final class WhoAmICommand extends ListingCommand {
     @Override

@@ -10,22 +10,29 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "why",
-        header = "Show whether a user may do something, and the rule that decides.",
+        header = "Show whether a user has a permission, and which ACL rule applies.",
         footer = {"", "Examples:", "  millrace why billing write topic orders-eu", "  millrace why ann alter cluster"})
 public final class WhyCommand extends ListingCommand {
-    @Parameters(index = "0", paramLabel = "USER", description = "The user.")
+    @Parameters(index = "0", paramLabel = "USER", description = "User name.")
     private String user = "";
 
-    @Parameters(index = "1", paramLabel = "ACTION", description = "read, write, create, delete, alter, describe, ...")
+    @Parameters(
+            index = "1",
+            paramLabel = "ACTION",
+            description = "Operation, such as read, write, create, delete, alter or describe.")
     private String action = "";
 
     @Parameters(
             index = "2",
             paramLabel = "KIND",
-            description = "topic, group, queue, transaction, namespace or cluster.")
+            description = "Resource type: topic, group, queue, transaction, namespace or cluster.")
     private Access.Kind kind = Access.Kind.TOPIC;
 
-    @Parameters(index = "3", arity = "0..1", paramLabel = "NAME", description = "The name. The cluster has none.")
+    @Parameters(
+            index = "3",
+            arity = "0..1",
+            paramLabel = "NAME",
+            description = "Resource name. Omit it for the cluster.")
     private @Nullable String name;
 
     private Access.Operation operation = Access.Operation.READ;
@@ -38,7 +45,7 @@ public final class WhyCommand extends ListingCommand {
             throw usage(String.valueOf(e.getMessage()));
         }
         if (operation == Access.Operation.ALL || (kind == Access.Kind.CLUSTER) != (name == null)) {
-            throw usage("one operation, and the name of one resource, must follow");
+            throw usage("specify a single operation and one resource name (no name for the cluster)");
         }
     }
 

@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "bench",
-        header = "Measure what a cluster does: appends, reads, and the way from one to the other.",
+        header = "Measure a cluster's throughput and latency.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {BenchProduceCommand.class, BenchConsumeCommand.class, BenchLatencyCommand.class},
         footer = {
@@ -18,6 +18,6 @@ import picocli.CommandLine.Command;
         })
 public final class BenchCommand extends CommandGroup {
     public BenchCommand() {
-        super("'produce', 'consume' or 'latency' must follow");
+        super("missing subcommand: expected produce, consume or latency");
     }
 }

@@ -13,8 +13,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "consume",
-        header = "Read a topic from the start as fast as can be.",
-        description = "Ends at the end that was there when it began, or when the time is over.",
+        header = "Measure read throughput.",
+        description = "Reads a topic from the beginning as fast as possible. Stops at the end offsets taken"
+                + " when the benchmark started, or when the time limit is reached.",
         footer = {
             "",
             "Examples:",
@@ -24,14 +25,14 @@ import picocli.CommandLine.Parameters;
 final class BenchConsumeCommand extends ListingCommand {
     private static final int MAX_CLIENTS = 64;
 
-    @Parameters(paramLabel = "TOPIC", description = "What to read.")
+    @Parameters(paramLabel = "TOPIC", description = "Topic to read.")
     private String topic = "";
 
     @Option(
             names = {"-c", "--clients"},
             paramLabel = "N",
             defaultValue = "1",
-            description = "Readers that each read all of it. Default: ${DEFAULT-VALUE}.")
+            description = "Number of consumers. Each reads the whole topic. Default: ${DEFAULT-VALUE}.")
     private int clients = 1;
 
     @Mixin
@@ -74,7 +75,7 @@ final class BenchConsumeCommand extends ListingCommand {
             } else {
                 BenchReport.lines(place, measured, "read", "").forEach(this::print);
                 if (measured.records() == 0) {
-                    print("nothing was left to measure after the warm-up: try --warm-up 0");
+                    print("no records were left to measure after the warm-up; try --warm-up 0");
                 }
             }
             return ExitCode.OK;

@@ -12,9 +12,10 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "latency",
-        header = "How long a record takes from its sender to a reader.",
-        description =
-                "Sends at a steady rate, and reads the same records at the end of the topic. Time counts from when a record was due, so that a pause shows in all that it held up.",
+        header = "Measure end-to-end latency from producer to consumer.",
+        description = "Produces records at a fixed rate and consumes them from the end of the topic. Latency"
+                + " is measured from each record's scheduled send time, so a stall counts for every record"
+                + " that it delays.",
         footer = {"", "Examples:", "  millrace bench latency", "  millrace bench latency --rate 5000 --seconds 60"})
 final class BenchLatencyCommand extends ListingCommand {
     @Option(
@@ -76,7 +77,7 @@ final class BenchLatencyCommand extends ListingCommand {
             if (isForScripts()) {
                 printValue(measured);
             } else {
-                BenchReport.lines(topic, measured, "read", "from the sender to the reader")
+                BenchReport.lines(topic, measured, "read", "from producer to consumer")
                         .forEach(this::print);
             }
             return ExitCode.OK;

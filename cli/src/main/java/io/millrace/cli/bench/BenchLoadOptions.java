@@ -9,21 +9,21 @@ final class BenchLoadOptions {
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "TOPIC",
-            description = "Append to this topic, and leave the records there. Default: to one that is made for it, and"
-                    + " deleted.")
+            description = "Write to this existing topic and keep the records. By default, a temporary topic is"
+                    + " created and then deleted.")
     private String topic = "";
 
     @Option(
             names = {"-p", "--partitions"},
             paramLabel = "N",
             defaultValue = "6",
-            description = "Of the topic that is made. Default: ${DEFAULT-VALUE}.")
+            description = "Number of partitions of the temporary topic. Default: ${DEFAULT-VALUE}.")
     private int partitions = 6;
 
     @Option(
             names = {"-r", "--replication"},
             paramLabel = "N",
-            description = "Of the topic that is made. Default: the cluster's.")
+            description = "Replication factor of the temporary topic. Default: the cluster default.")
     private int replication;
 
     @Option(
@@ -31,7 +31,7 @@ final class BenchLoadOptions {
             paramLabel = "N",
             converter = Quantities.Bytes.class,
             defaultValue = "1024",
-            description = "Size of each value. Default: ${DEFAULT-VALUE}.")
+            description = "Size of each record value. Default: ${DEFAULT-VALUE}.")
     private long recordBytes = 1024;
 
     /** Returns what is wrong with the options; empty if they are valid. */

@@ -12,8 +12,9 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "produce",
-        header = "Append records as fast as can be, or at a steady rate.",
-        description = "Each record counts once it is acknowledged: on the disks of a majority.",
+        header = "Measure write throughput, at maximum speed or at a fixed rate.",
+        description = "A record is counted when it is acknowledged, that is, after a majority of replicas have"
+                + " written it to disk.",
         footer = {
             "",
             "Examples:",
@@ -28,14 +29,14 @@ final class BenchProduceCommand extends ListingCommand {
             names = {"-c", "--clients"},
             paramLabel = "N",
             defaultValue = "1",
-            description = "Producers, each with a connection of its own. Default: ${DEFAULT-VALUE}.")
+            description = "Number of producers, each with its own connection. Default: ${DEFAULT-VALUE}.")
     private int clients = 1;
 
     @Option(
             names = "--rate",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Records per second, of all producers together. Default: as fast as can be.")
+            description = "Total records per second across all producers. Default: unlimited.")
     private double rate;
 
     @Mixin

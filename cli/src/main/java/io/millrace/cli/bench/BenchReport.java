@@ -35,8 +35,8 @@ final class BenchReport {
                     + millis(latency.max()));
             lines.addAll(plot(latency.spread()));
         }
-        lines.add(String.format(
-                Locale.ROOT, "client   %.1f s of processor time in this process", measured.clientCpuSeconds()));
+        lines.add(
+                String.format(Locale.ROOT, "client   %.1f s of CPU time in this process", measured.clientCpuSeconds()));
         return lines;
     }
 

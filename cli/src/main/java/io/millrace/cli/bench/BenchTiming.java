@@ -18,7 +18,7 @@ final class BenchTiming {
             paramLabel = "N",
             converter = Quantities.Seconds.class,
             defaultValue = "15",
-            description = "How long to measure. Default: ${DEFAULT-VALUE}.")
+            description = "Duration of the measurement. Default: ${DEFAULT-VALUE}.")
     private Duration time = Duration.ofSeconds(15);
 
     @Option(
@@ -26,7 +26,7 @@ final class BenchTiming {
             paramLabel = "SECONDS",
             converter = Quantities.Seconds.class,
             defaultValue = "5",
-            description = "How long to load before. Default: ${DEFAULT-VALUE}.")
+            description = "Duration of the warm-up before the measurement. Default: ${DEFAULT-VALUE}.")
     private Duration warmUp = Duration.ofSeconds(5);
 
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -52,7 +52,10 @@ final class BenchTiming {
             meter.begin();
         }
         if (!warmUp.isZero()) {
-            pass(warmUp, meter, new Progress(terminal.err(), terminal.errIsTerminal(), terminal.nanos(), "to warm up"));
+            pass(
+                    warmUp,
+                    meter,
+                    new Progress(terminal.err(), terminal.errIsTerminal(), terminal.nanos(), "warm-up records"));
             meter.begin();
         }
         pass(time, meter, new Progress(terminal.err(), terminal.errIsTerminal(), terminal.nanos(), "records"));

@@ -45,7 +45,7 @@ final class BenchTopic implements AutoCloseable {
 
     String summary() {
         return topic.name() + " (" + Figures.count(topic.partitions().size(), "partition") + ", replication "
-                + topic.replication() + (isOurs ? ", made for this and deleted" : "") + ")";
+                + topic.replication() + (isOurs ? ", temporary" : "") + ")";
     }
 
     @Override

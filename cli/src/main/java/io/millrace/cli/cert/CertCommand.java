@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "cert",
-        header = "Create and revoke certificates for TLS.",
+        header = "Create, renew and revoke TLS certificates.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {CertCreateCommand.class, CertRenewCommand.class, CertUserCommand.class, CertRevokeCommand.class},
         footer = {
@@ -17,6 +17,6 @@ import picocli.CommandLine.Command;
         })
 public final class CertCommand extends CommandGroup {
     public CertCommand() {
-        super("'create', 'renew', 'user' or 'revoke' must follow");
+        super("missing subcommand: expected create, renew, user or revoke");
     }
 }

@@ -13,11 +13,12 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "create",
-        header = "Create an authority, and certificates of brokers.",
+        header = "Create a certificate authority (CA) and broker certificates.",
         description = {
-            "The folder gets ca.key, the key of the authority: keep it here, and secret. For each broker there is a"
-                    + " folder with the three files for /etc/millrace/tls on its machine.",
-            "If the folder has an authority already, it issues the certificates."
+            "Writes the CA's private key to ca.key in the output directory. Keep that file there,"
+                    + " and keep it secret. Each broker gets a subdirectory with three files to copy to"
+                    + " /etc/millrace/tls on its host.",
+            "If the output directory already contains a CA, that CA issues the certificates."
         },
         footer = {
             "",
@@ -33,14 +34,15 @@ final class CertCreateCommand extends TerminalCommand {
             names = "--brokers",
             paramLabel = "ID=HOST[+HOST],...",
             required = true,
-            description = "Ids of the brokers, and the names or addresses at which clients and brokers reach them.")
+            description = "Broker IDs, each with the host names or IP addresses that clients and other brokers use"
+                    + " to reach it.")
     private String brokers = "";
 
     @Option(
             names = "--also",
             paramLabel = "HOST",
             split = ",",
-            description = "More names for all of them: of a load balancer, or of a Kubernetes service.")
+            description = "Additional host names for all brokers, such as a load balancer or a Kubernetes service.")
     private List<String> also = List.of();
 
     @Mixin
@@ -52,7 +54,8 @@ final class CertCreateCommand extends TerminalCommand {
         CertificateFolder folder = options.folder();
         folder.create(hosts);
         options.explain(folder, hosts.keySet(), terminal.err());
-        terminal.err().println("clients need " + options.out().resolve("ca.pem"));
+        terminal.err()
+                .println("clients need the CA certificate " + options.out().resolve("ca.pem"));
         return ExitCode.OK.number();
     }
 }

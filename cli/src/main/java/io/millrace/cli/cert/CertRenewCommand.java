@@ -12,19 +12,21 @@ import picocli.CommandLine.Option;
 @Command(
         name = "renew",
         header = "Renew the certificates of all brokers.",
-        description = "They keep their names. A broker uses the new files within 10 seconds, without a restart.",
+        description = "The certificates keep their host names. Brokers load the new files within 10 seconds,"
+                + " without a restart.",
         footer = {
             "",
             "Examples:",
             "  millrace cert renew --out certs",
             "  millrace cert renew --out certs --authority",
             "",
-            "With a new authority, copy ca.pem to all brokers and clients first, and the other files 10 seconds later."
+            "With --authority, first copy ca.pem to all brokers and clients. Copy the other files 10"
+                    + " seconds later."
         })
 final class CertRenewCommand extends TerminalCommand {
     @Option(
             names = "--authority",
-            description = "Create a new authority, too. The new ca.pem also contains the present one.")
+            description = "Also create a new CA. The new ca.pem contains both the new and the current CA certificate.")
     private boolean authority;
 
     @Mixin

@@ -20,10 +20,11 @@ import picocli.CommandLine.Option;
         name = "revoke",
         header = "Revoke the certificates of a user or a broker.",
         description = {
-            "Open streams of the user, or connections of the broker, end within a second.",
-            "To replace a certificate, first give the new one to the program or the broker, and then name it with --keep."
-                    + " Without --keep, which only a user's can be, certificates that you create within the next hour are"
-                    + " revoked as well: they are valid from one hour before their creation."
+            "The user's open streams, or the broker's connections, are closed within a second.",
+            "To replace a certificate, first install the new one in the application or broker, then"
+                    + " pass it to --keep. The option is required for brokers. If you omit it for a user,"
+                    + " certificates created within the next hour are also revoked, because certificates are"
+                    + " backdated by one hour."
         },
         footer = {
             "",
@@ -38,19 +39,17 @@ final class CertRevokeCommand extends ClientCommand {
     @Option(
             names = {"-u", "--user"},
             paramLabel = "NAME",
-            description = "The user.")
+            description = "User whose certificates are revoked.")
     private @Nullable String user;
 
     @Option(
             names = "--broker",
             paramLabel = "ID",
-            description = "The broker. It uses the certificate of --keep already.")
+            description = "Broker whose certificates are revoked. It must already use the certificate specified by"
+                    + " --keep.")
     private @Nullable Integer broker;
 
-    @Option(
-            names = "--keep",
-            paramLabel = "FILE",
-            description = "The certificate that stays valid, and all newer ones.")
+    @Option(names = "--keep", paramLabel = "FILE", description = "Keep this certificate and all newer ones valid.")
     private @Nullable Path kept;
 
     private @Nullable X509Certificate first;
@@ -58,11 +57,11 @@ final class CertRevokeCommand extends ClientCommand {
     @Override
     protected void check() {
         if ((user == null) == (broker == null)) {
-            throw usage("either --user or --broker must be given");
+            throw usage("specify either --user or --broker");
         }
         first = kept == null ? null : read(kept);
         if (broker != null && (first == null || BrokerUri.broker(first) != broker)) {
-            throw usage("--keep must name the new certificate of broker " + broker);
+            throw usage("--keep must specify the new certificate of broker " + broker);
         }
     }
 
@@ -83,7 +82,7 @@ final class CertRevokeCommand extends ClientCommand {
         try {
             return Pem.certificates(Files.readAllBytes(file)).get(0);
         } catch (IOException | GeneralSecurityException e) {
-            throw usage(file + " is no certificate in PEM: " + e.getMessage());
+            throw usage(file + " is not a PEM certificate: " + e.getMessage());
         }
     }
 }

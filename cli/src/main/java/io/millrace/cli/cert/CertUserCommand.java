@@ -11,9 +11,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "user",
-        header = "Create a certificate with which a user logs in.",
-        description = "The brokers need the setting tls.client-authorities, and the user the login method certificate:"
-                + " 'millrace user create NAME --method certificate'.",
+        header = "Create a client certificate for a user.",
+        description = "The brokers must have tls.client-authorities configured, and the user must use"
+                + " certificate authentication: 'millrace user create NAME --method certificate'.",
         footer = {
             "",
             "Examples:",
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
                     + " certs/users/billing/user.key"
         })
 final class CertUserCommand extends TerminalCommand {
-    @Parameters(paramLabel = "NAME", description = "The user.")
+    @Parameters(paramLabel = "NAME", description = "User name.")
     private String name = "";
 
     @Mixin
@@ -31,7 +31,7 @@ final class CertUserCommand extends TerminalCommand {
     @Override
     public Integer call() throws IOException, GeneralSecurityException {
         Path folder = options.folder().user(name);
-        terminal.err().println("the certificate, its key and the authority are in " + folder);
+        terminal.err().println("wrote the certificate, its private key and the CA certificate to " + folder);
         return ExitCode.OK.number();
     }
 }

@@ -54,7 +54,8 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
             if (Files.exists(folder(broker).resolve(CERTIFICATE))) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        folder(broker) + " exists: 'millrace cert renew' renews its certificate, and keeps its names");
+                        folder(broker)
+                                + " already exists; use 'millrace cert renew' to renew its certificate with the same host names");
             }
         }
         if (!Files.exists(root.resolve(AUTHORITY_KEY))) {
@@ -81,7 +82,7 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
     List<Integer> renew(boolean withAuthority) throws IOException, GeneralSecurityException {
         List<Integer> brokers = brokers();
         if (brokers.isEmpty()) {
-            throw new CliException(ExitCode.NOT_FOUND, "there are no certificates in " + root);
+            throw new CliException(ExitCode.NOT_FOUND, "no broker certificates found in " + root);
         }
         Authority authority = authority();
         if (withAuthority) {
@@ -127,7 +128,7 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
     /** Creates a certificate of a user, or renews it. Returns its folder. */
     Path user(String name) throws IOException, GeneralSecurityException {
         if (!name.matches("[A-Za-z0-9][A-Za-z0-9._@+=-]{0,63}")) {
-            throw new CliException(ExitCode.USAGE, "'" + name + "' is no name of a user with a certificate");
+            throw new CliException(ExitCode.USAGE, "'" + name + "' is not a valid user name for a certificate");
         }
         Identity identity = authority().user(name, now, validity, random);
         Path folder = root.resolve("users").resolve(name);
@@ -177,8 +178,8 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
     private CliException noKey() {
         return new CliException(
                 ExitCode.NOT_FOUND,
-                "there is no " + root.resolve(AUTHORITY_KEY)
-                        + ": only the folder in which the authority was created can issue its certificates");
+                root.resolve(AUTHORITY_KEY)
+                        + " not found: certificates can be issued only from the directory in which the CA was created");
     }
 
     private void write(Authority authority, List<X509Certificate> earlier)
@@ -232,7 +233,9 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
             String[] sides = each.strip().split("=", 2);
             if (sides.length < 2 || !sides[0].matches("[1-9][0-9]{0,8}") || sides[1].isBlank()) {
                 throw new CliException(
-                        ExitCode.USAGE, "--brokers has the form ID=HOST or ID=HOST+HOST, with commas: '" + each + "'");
+                        ExitCode.USAGE,
+                        "invalid --brokers entry '" + each
+                                + "': expected ID=HOST or ID=HOST+HOST, separated by commas");
             }
             Set<String> hosts = Stream.concat(Stream.of(sides[1].split("\\+")), more.stream())
                     .map(String::strip)
@@ -241,10 +244,10 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
                     .filter(host -> !host.matches("[A-Za-z0-9.:*_-]+"))
                     .findFirst()
                     .ifPresent(host -> {
-                        throw new CliException(ExitCode.USAGE, "'" + host + "' is neither a host name nor an address");
+                        throw new CliException(ExitCode.USAGE, "'" + host + "' is not a valid host name or IP address");
                     });
             if (brokers.put(Integer.valueOf(sides[0]), hosts) != null) {
-                throw new CliException(ExitCode.USAGE, "--brokers names broker " + sides[0] + " twice");
+                throw new CliException(ExitCode.USAGE, "--brokers lists broker " + sides[0] + " twice");
             }
         }
         return brokers;

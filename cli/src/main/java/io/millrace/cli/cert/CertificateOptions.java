@@ -18,33 +18,33 @@ final class CertificateOptions {
 
     @Option(
             names = "--out",
-            paramLabel = "FOLDER",
+            paramLabel = "DIR",
             defaultValue = "certs",
-            description = "The folder of the authority and the certificates. Default: ${DEFAULT-VALUE}.")
+            description = "Directory for the CA and the certificates. Default: ${DEFAULT-VALUE}.")
     private Path out = Path.of("certs");
 
     @Option(
             names = "--days",
             defaultValue = "3650",
-            description = "How long the certificates are valid. Default: ${DEFAULT-VALUE}.")
+            description = "Validity period of the certificates in days. Default: ${DEFAULT-VALUE}.")
     private int days = 3650;
 
     @Option(
             names = "--kubernetes",
             paramLabel = "NAME",
-            description = "Also write NAME.yaml into the folder: a Secret with all certificates, for the chart's value"
-                    + " tls.secret.")
+            description = "Also write NAME.yaml, a Kubernetes Secret with all certificates, for the Helm chart's"
+                    + " tls.secret value.")
     private @Nullable String secret;
 
     /** Prints where the certificates belong. */
     void explain(CertificateFolder folder, Collection<Integer> brokers, PrintStream err) throws IOException {
         if (secret != null) {
             err.println("run kubectl apply -f " + folder.writeSecret(secret)
-                    + ", in the namespace of the brokers; the chart's value tls.secret is " + secret);
+                    + " in the brokers' namespace, and set the chart value tls.secret to " + secret);
             return;
         }
-        brokers.forEach(id -> err.println("copy " + out.resolve(Integer.toString(id))
-                + "/* to /etc/millrace/tls on the machine of broker " + id));
+        brokers.forEach(id -> err.println(
+                "copy " + out.resolve(Integer.toString(id)) + "/* to /etc/millrace/tls on the host of broker " + id));
     }
 
     Path out() {
@@ -56,7 +56,7 @@ final class CertificateOptions {
             throw new CliException(ExitCode.USAGE, "--days must be between 1 and 3650, not " + days);
         }
         if (secret != null && !secret.matches("[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")) {
-            throw new CliException(ExitCode.USAGE, "--kubernetes is the name of a Secret, not '" + secret + "'");
+            throw new CliException(ExitCode.USAGE, "--kubernetes must be a valid Secret name, not '" + secret + "'");
         }
         return new CertificateFolder(out, clock.instant(), Duration.ofDays(days), new SecureRandom());
     }

@@ -8,14 +8,15 @@ import picocli.CommandLine.Parameters;
 /** {@code cluster add}. */
 @Command(
         name = "add",
-        header = "Give a broker that has joined its share of replicas and leaders.",
+        header = "Move a share of the replicas and leaders to a new broker.",
         description = {
-            "Start the broker first, with cluster.seeds of the cluster: it joins by itself, and serves as a way in. This command has replicas",
-            "moved to it, a few shards at a time, until all brokers carry as many. It also calls off a drain."
+            "First start the broker with the cluster's cluster.seeds. It joins automatically and"
+                    + " accepts clients. This command then moves replicas to it, a few shards at a time, until"
+                    + " the brokers are balanced. It also cancels a drain of the broker."
         },
         footer = {"", "Examples:", "  millrace cluster add 4", "  millrace cluster add 4 --wait"})
 final class ClusterAddCommand extends ClusterChange {
-    @Parameters(paramLabel = "BROKER", description = "Its id.")
+    @Parameters(paramLabel = "BROKER", description = "Broker ID.")
     private int broker;
 
     @Override

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 abstract class ClusterChange extends ClientCommand {
     private static final long LOOK_MILLIS = 1_000;
 
-    @Option(names = "--wait", description = "Show progress, and end when all is moved.")
+    @Option(names = "--wait", description = "Show progress and wait until all replicas have been moved.")
     private boolean isWaiting;
 
     @Option(
@@ -25,7 +25,8 @@ abstract class ClusterChange extends ClientCommand {
             paramLabel = "SECONDS",
             converter = Quantities.Seconds.class,
             defaultValue = "3600",
-            description = "With --wait: maximum time to wait; the moves continue. Default: ${DEFAULT-VALUE}.")
+            description = "Maximum time to wait with --wait. The moves continue after a timeout. Default:"
+                    + " ${DEFAULT-VALUE}.")
     private Duration patience = Duration.ofHours(1);
 
     /** Prints the planned moves, and waits for them if {@code --wait} is set. */
@@ -71,7 +72,9 @@ abstract class ClusterChange extends ClientCommand {
                 said = state;
             }
             if (terminal.nanos().getAsLong() - start > TimeUnit.MILLISECONDS.toNanos(patience.toMillis())) {
-                terminal.err().println("not done after " + Durations.format(patience) + "; the moves continue");
+                terminal.err()
+                        .println("timed out after " + Durations.format(patience)
+                                + "; the moves continue in the background");
                 return ExitCode.UNAVAILABLE;
             }
             var unused = new CountDownLatch(1).await(LOOK_MILLIS, TimeUnit.MILLISECONDS);

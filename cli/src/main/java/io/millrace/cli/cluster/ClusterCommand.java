@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "cluster",
-        header = "Look after a cluster, or try one on this machine.",
+        header = "Manage a cluster, or run one locally.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             ClusterStatusCommand.class,
@@ -27,6 +27,7 @@ import picocli.CommandLine.Command;
         })
 public final class ClusterCommand extends CommandGroup {
     public ClusterCommand() {
-        super("a command must follow: status, history, add, drain, replace, remove, finalize, secure or local");
+        super("missing subcommand: expected status, history, add, drain, replace, remove, finalize,"
+                + " secure or local");
     }
 }

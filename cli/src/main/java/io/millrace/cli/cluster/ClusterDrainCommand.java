@@ -9,10 +9,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "drain",
         header = "Move all replicas and leaders off a broker.",
-        description = {"The broker still accepts clients. Afterwards it can be stopped and removed."},
+        description = {"The broker continues to accept clients. When it is drained, you can stop and remove it."},
         footer = {"", "Examples:", "  millrace cluster drain 2 --wait"})
 final class ClusterDrainCommand extends ClusterChange {
-    @Parameters(paramLabel = "BROKER", description = "Its id.")
+    @Parameters(paramLabel = "BROKER", description = "Broker ID.")
     private int broker;
 
     @Override

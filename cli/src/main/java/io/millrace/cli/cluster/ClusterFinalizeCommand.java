@@ -8,10 +8,10 @@ import picocli.CommandLine.Command;
 /** {@code cluster finalize}. */
 @Command(
         name = "finalize",
-        header = "End an upgrade: write what only the new release reads.",
-        description =
-                "Until then each broker can go back to the release before. The cluster writes the newest formats that all"
-                        + " of its brokers know, and takes no broker back that does not.",
+        header = "Finalize an upgrade and enable the new data formats.",
+        description = "Until you finalize, any broker can be rolled back to the previous release. Afterwards,"
+                + " the cluster writes the newest formats that all its brokers support, and rejects"
+                + " brokers that do not support them.",
         footer = {"", "Examples:", "  millrace cluster finalize"})
 final class ClusterFinalizeCommand extends ClientCommand {
     @Override

@@ -15,9 +15,9 @@ import picocli.CommandLine.Parameters;
 /** {@code cluster history}: the last hour of a broker's metrics, each as one line of bars. */
 @Command(
         name = "history",
-        header = "Show what a broker has measured in the last hour.",
-        description =
-                "Of the broker that answers. Figures of topics, groups and queues are those of the partitions or groups that it leads.",
+        header = "Show a broker's metrics for the last hour.",
+        description = "Shows the metrics of the broker that handles the request. Topic, group and queue"
+                + " metrics cover only the partitions and groups that this broker leads.",
         footer = {
             "",
             "Examples:",
@@ -29,10 +29,13 @@ final class ClusterHistoryCommand extends ListingCommand {
     private static final String BARS = "▁▂▃▄▅▆▇█";
     private static final int WIDTH = 40;
 
-    @Parameters(arity = "0..*", paramLabel = "FIGURE", description = "Such as broker.force.p99.seconds; default: all.")
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "METRIC",
+            description = "Metric name, such as broker.force.p99.seconds. Default: all metrics.")
     private List<String> figures = new ArrayList<>();
 
-    @Option(names = "--of", paramLabel = "NAME", description = "Only those of this topic, group or queue.")
+    @Option(names = "--of", paramLabel = "NAME", description = "Show only the metrics of this topic, group or queue.")
     private List<String> of = new ArrayList<>();
 
     @Override

@@ -21,41 +21,42 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "local",
-        header = "Run a cluster of a few brokers on this machine.",
-        description =
-                "Starts broker processes that form one cluster, shows their output, each line with the broker's id"
-                        + " before it, and stops them with Ctrl-C. For trying out: they share one machine and its disk.",
+        header = "Run a small test cluster on this machine.",
+        description = "Starts several broker processes as one cluster and prints their output, prefixed with"
+                + " the broker ID. Press Ctrl-C to stop them. For testing only: the brokers share one"
+                + " machine and one disk.",
         footer = {
             "",
             "Examples:",
             "  millrace cluster local --nodes 3",
             "  millrace cluster local --nodes 3 --data ./cluster --port 9000",
             "",
-            "Broker N takes the ports from PORT + 10 (N-1) on: clients, HTTP, cluster, Raft, payload, Kafka."
+            "Broker N uses consecutive ports starting at PORT + 10 * (N - 1), in this order: gRPC,"
+                    + " HTTP, cluster, Raft, payload, Kafka."
         })
 final class ClusterLocalCommand extends TerminalCommand {
     @Option(
             names = "--nodes",
             paramLabel = "N",
             defaultValue = "3",
-            description = "1, 3 or 5; default: ${DEFAULT-VALUE}.")
+            description = "Number of brokers: 1, 3 or 5. Default: ${DEFAULT-VALUE}.")
     private int nodes;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "Where the brokers keep their data, and find it again the next time. Default: a temporary"
-                    + " directory, which is removed at the end.")
+            description = "Data directory, which is kept between runs. Default: a temporary directory that is"
+                    + " deleted on exit.")
     private @Nullable Path data;
 
     @Option(
             names = "--port",
             paramLabel = "PORT",
             defaultValue = "7070",
-            description = "The first port; default: ${DEFAULT-VALUE}.")
+            description = "First port to use. Default: ${DEFAULT-VALUE}.")
     private int port;
 
-    @Option(names = "--kafka", description = "Also listen for clients of Apache Kafka.")
+    @Option(names = "--kafka", description = "Also enable the Kafka listener.")
     private boolean kafka;
 
     @Spec
@@ -64,16 +65,18 @@ final class ClusterLocalCommand extends TerminalCommand {
     @Override
     public Integer call() throws Exception {
         if (nodes != 1 && nodes != 3 && nodes != 5) {
-            throw new ParameterException(spec.commandLine(), "--nodes is 1, 3 or 5, not " + nodes);
+            throw new ParameterException(spec.commandLine(), "--nodes must be 1, 3 or 5, not " + nodes);
         }
         if (port < 1 || port + nodes * LocalCluster.PORTS_PER_BROKER > 65_535) {
             throw new ParameterException(
-                    spec.commandLine(), "--port " + port + " leaves no room for the brokers' ports");
+                    spec.commandLine(),
+                    "--port " + port + " is out of range: all broker ports must be between 1 and 65535");
         }
         Path home = terminal.home();
         if (home == null) {
             throw new CliException(
-                    ExitCode.USAGE, "the brokers are started through the launcher: run it as ./millrace cluster local");
+                    ExitCode.USAGE,
+                    "this command must be started through the launcher script: ./millrace cluster local");
         }
         Path directory = data == null ? Files.createTempDirectory("millrace-cluster-") : data.toAbsolutePath();
         LocalCluster cluster = new LocalCluster(
@@ -103,7 +106,7 @@ final class ClusterLocalCommand extends TerminalCommand {
         try (Stream<Path> files = Files.walk(directory)) {
             files.sorted(Comparator.reverseOrder()).forEach(ClusterLocalCommand::delete);
         } catch (IOException | UncheckedIOException e) {
-            terminal.err().println("millrace: " + directory + " could not be removed whole: " + e.getMessage());
+            terminal.err().println("millrace: failed to delete " + directory + " completely: " + e.getMessage());
         }
     }
 

@@ -9,11 +9,11 @@ import picocli.CommandLine.Parameters;
 /** {@code cluster remove}. */
 @Command(
         name = "remove",
-        header = "End a broker's membership, for good.",
-        description = "Refused while it carries replicas: drain it first. Its id is not used again.",
+        header = "Permanently remove a broker from the cluster.",
+        description = "Fails if the broker still has replicas; drain it first. The broker ID cannot be reused.",
         footer = {"", "Examples:", "  millrace cluster remove 2"})
 final class ClusterRemoveCommand extends ClientCommand {
-    @Parameters(paramLabel = "BROKER", description = "Its id.")
+    @Parameters(paramLabel = "BROKER", description = "Broker ID.")
     private int broker;
 
     @Override

@@ -8,14 +8,14 @@ import picocli.CommandLine.Parameters;
 /** {@code cluster replace}. */
 @Command(
         name = "replace",
-        header = "Let another broker take the place of one, dead or alive, in every shard.",
-        description = {"Afterwards the one that was replaced can be removed."},
+        header = "Move all replicas of a running or failed broker to another broker.",
+        description = {"Afterwards, you can remove the replaced broker."},
         footer = {"", "Examples:", "  millrace cluster replace 3 4 --wait"})
 final class ClusterReplaceCommand extends ClusterChange {
-    @Parameters(paramLabel = "BROKER", description = "Its id.")
+    @Parameters(paramLabel = "BROKER", description = "ID of the broker to replace.")
     private int broker;
 
-    @Parameters(paramLabel = "NEW", description = "The id of the broker that takes its place. It must have joined.")
+    @Parameters(paramLabel = "NEW", description = "ID of the replacement broker, which must have joined the cluster.")
     private int successor;
 
     @Override

@@ -17,21 +17,21 @@ import picocli.CommandLine.Option;
 /** {@code cluster secure --check}. */
 @Command(
         name = "secure",
-        header = "Check which clients would be refused if the cluster were secured.",
-        description =
-                "Brokers with the setting 'security: brokers' serve clients without TLS or without a login, and count"
-                        + " them. 'security: on' refuses them.",
+        header = "List the clients that would be rejected if security were enforced.",
+        description = "With 'security: brokers', a broker accepts clients without TLS or authentication, and"
+                + " records them. With 'security: on', it rejects them.",
         footer = {
             "",
             "Examples:",
             "  millrace cluster secure --check",
             "",
-            "Ends with 0 if no client would be refused, and with 1 if there are some, or if a broker does not count."
+            "Exits with 0 if no client would be rejected. Exits with 1 if some would be, or if a"
+                    + " broker does not record such clients."
         })
 final class ClusterSecureCommand extends ListingCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    @Option(names = "--check", description = "List the clients. Nothing is changed.")
+    @Option(names = "--check", description = "List the clients without changing anything.")
     private boolean isCheck;
 
     /** The answer of one broker. */
@@ -40,7 +40,8 @@ final class ClusterSecureCommand extends ListingCommand {
     @Override
     protected void check() {
         if (!isCheck) {
-            throw usage("--check must be given: the setting 'security' secures a broker (docs/operate/security.md)");
+            throw usage("--check is required; to secure a broker, use the 'security' setting (see"
+                    + " docs/operate/security.md)");
         }
     }
 

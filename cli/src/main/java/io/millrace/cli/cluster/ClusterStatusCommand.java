@@ -13,14 +13,14 @@ import picocli.CommandLine.Command;
 /** {@code cluster status}: brokers, leaders, lagging replicas, and problems. */
 @Command(
         name = "status",
-        header = "Show brokers, shards and replicas, and what is not as it should be.",
+        header = "Show brokers, shards, replicas and any problems.",
         footer = {
             "",
             "Examples:",
             "  millrace cluster status",
             "  millrace status --bootstrap broker-1:7070 -o json",
             "",
-            "Ends with 0 where all is well, else as for a cluster that cannot serve all of its partitions."
+            "Exits with 0 if the cluster is healthy, and with 4 if it reports a problem or a shard" + " has no leader."
         })
 public final class ClusterStatusCommand extends ListingCommand {
     @Override
@@ -34,7 +34,7 @@ public final class ClusterStatusCommand extends ListingCommand {
         }
         print("cluster  " + (cluster.id().isEmpty() ? "-" : cluster.id()));
         print("version  " + cluster.version() + " (protocol " + cluster.protocol() + ", formats " + cluster.formats()
-                + (canFinalize(cluster) ? "; 'millrace cluster finalize' ends the upgrade" : "") + ")");
+                + (canFinalize(cluster) ? "; run 'millrace cluster finalize' to complete the upgrade" : "") + ")");
         SecurityLevels security = SecurityLevels.of(cluster);
         if (!security.brokers().isEmpty()) {
             print("security " + (security.isMixed() ? terminal.outStyle().bad(security.toString()) : security));

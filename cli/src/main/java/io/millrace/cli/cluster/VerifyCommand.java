@@ -22,10 +22,11 @@ import picocli.CommandLine.Option;
 /** {@code verify}: checks whether the replicas of each shard have equal records. */
 @Command(
         name = "verify",
-        header = "Prove that the replicas of each shard hold equal records.",
+        header = "Verify that all replicas of each shard contain the same records.",
         description = {
-            "Compares, at one entry of each shard's log, the bounds of every partition and a checksum of all that was ever appended to it. With --deep every replica also reads all"
-                    + " bytes that it stores, with their checksums, and what it read is compared as well."
+            "Compares each partition's start and end offsets, and a checksum of everything ever"
+                    + " appended to it, at the same log entry on all replicas. With --deep, each replica also"
+                    + " reads all its stored data and verifies the checksums, and the results are compared."
         },
         footer = {
             "",
@@ -34,23 +35,24 @@ import picocli.CommandLine.Option;
             "  millrace verify --topic orders --deep",
             "  millrace verify --deep --rate 20 -o json",
             "",
-            "A damaged extent is fetched from another replica by its broker itself, within a minute; 'cluster status' says what is left."
+            "A broker repairs corrupt data automatically from another replica within a minute. Run"
+                    + " 'millrace cluster status' to see any remaining damage."
         })
 public final class VerifyCommand extends ListingCommand {
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "TOPIC",
-            description = "This topic alone.")
+            description = "Verify only this topic.")
     private String topic = "";
 
-    @Option(names = "--deep", description = "Read all that is stored, on every replica.")
+    @Option(names = "--deep", description = "Read and verify all stored data on every replica.")
     private boolean deep;
 
     @Option(
             names = "--rate",
             paramLabel = "MB/S",
             defaultValue = "0",
-            description = "Megabytes per second that each replica may read, with --deep. Default: as fast as can be.")
+            description = "Maximum read rate per replica with --deep, in megabytes per second. Default: unlimited.")
     private double megabytesPerSecond;
 
     @Override

@@ -29,34 +29,31 @@ public final class ConnectionOptions {
     @Option(
             names = {"-b", "--bootstrap"},
             paramLabel = "HOST:PORT",
-            description = "Brokers to ask first, one or more with commas between them; any will do. Else those of"
-                    + " --context, else the variable MILLRACE_BOOTSTRAP, else those of the context in use, else "
-                    + DEFAULT_BOOTSTRAP + ".")
+            description = "Comma-separated list of bootstrap brokers. Default, in order of precedence: --context,"
+                    + " MILLRACE_BOOTSTRAP, the current context, " + DEFAULT_BOOTSTRAP + ".")
     private @Nullable String bootstrap;
 
-    @Option(names = "--context", paramLabel = "NAME", description = "The cluster of this name; see 'millrace context'.")
+    @Option(names = "--context", paramLabel = "NAME", description = "Context to use; see 'millrace context'.")
     private @Nullable String context;
 
     @Option(
             names = "--forward",
-            description = "Talk to these brokers alone, which pass on what others lead: for a port forward, a load"
-                    + " balancer, containers.")
+            description = "Connect only to the bootstrap brokers, which forward requests to the leaders. Use this"
+                    + " behind a port forward or a load balancer, or with containers.")
     private boolean forward;
 
     @Option(
             names = "--namespace",
             paramLabel = "NAME",
-            description =
-                    "The namespace of all names; see 'millrace namespace'. Else that of the variable MILLRACE_NAMESPACE,"
-                            + " else that of the context, else that of the user, else default.")
+            description = "Namespace to use; see 'millrace namespace'. Default, in order of precedence:"
+                    + " MILLRACE_NAMESPACE, the context's namespace, the user's namespace, 'default'.")
     private @Nullable String namespace;
 
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
-            description =
-                    "A file with the token to log in with. Else that of the variable MILLRACE_TOKEN_FILE, else that"
-                            + " of 'millrace login'.")
+            description = "File that contains an access token. Default: MILLRACE_TOKEN_FILE, or the session from"
+                    + " 'millrace login'.")
     private @Nullable Path tokenFile;
 
     @Mixin
@@ -67,7 +64,7 @@ public final class ConnectionOptions {
             paramLabel = "SECONDS",
             converter = Quantities.Seconds.class,
             defaultValue = DEFAULT_TIMEOUT_SECONDS,
-            description = "How long to wait for an answer, retries included. Default: ${DEFAULT-VALUE}.")
+            description = "Request timeout, including retries. Default: ${DEFAULT-VALUE}.")
     private Duration timeout = Duration.ofSeconds(Long.parseLong(DEFAULT_TIMEOUT_SECONDS));
 
     private @Nullable Target target;
@@ -119,7 +116,7 @@ public final class ConnectionOptions {
             Terminal terminal, UnaryOperator<ClientConfig.Builder> login) {
         String variable = terminal.environment().getOrDefault("MILLRACE_NAMESPACE", "");
         if (namespace != null && namespace.isEmpty()) {
-            throw new CliException(ExitCode.USAGE, "--namespace is empty: give a name, or leave the option out");
+            throw new CliException(ExitCode.USAGE, "--namespace is empty: specify a name or omit the option");
         }
         String chosen =
                 checkedNamespace(namespace != null ? namespace : variable.isEmpty() ? contextNamespace : variable);
@@ -156,13 +153,13 @@ public final class ConnectionOptions {
             String token = login != null ? login : local == null ? "" : local.token();
             return builder -> builder.token(token);
         } catch (IOException e) {
-            throw new CliException(ExitCode.FAILURE, "the token cannot be read: " + e, e);
+            throw new CliException(ExitCode.FAILURE, "cannot read the token: " + e, e);
         }
     }
 
     private @Nullable Path tokenFile(Terminal terminal) {
         if (tokenFile != null && tls.hasCertificate()) {
-            throw new CliException(ExitCode.USAGE, "--cert and --token-file both name a login: give one of them");
+            throw new CliException(ExitCode.USAGE, "--cert and --token-file cannot be used together");
         }
         String variable = terminal.environment().getOrDefault("MILLRACE_TOKEN_FILE", "");
         return tokenFile != null || tls.hasCertificate() || variable.isEmpty() ? tokenFile : Path.of(variable);
@@ -225,7 +222,7 @@ public final class ConnectionOptions {
         String variable = terminal.environment().getOrDefault("MILLRACE_BOOTSTRAP", "");
         if (bootstrap != null) {
             if (context != null) {
-                throw new CliException(ExitCode.USAGE, "--bootstrap and --context both name brokers: give one of them");
+                throw new CliException(ExitCode.USAGE, "--bootstrap and --context cannot be used together");
             }
             return named(terminal, bootstrap, "--bootstrap");
         }
@@ -243,7 +240,7 @@ public final class ConnectionOptions {
         if (context != null) {
             throw new CliException(
                     ExitCode.NOT_FOUND,
-                    "there is no context '" + context + "'; 'millrace context list' shows those that there are");
+                    "context '" + context + "' does not exist; run 'millrace context list' to list the contexts");
         }
         AdminTokenFile local = AdminTokenFile.of(terminal.environment());
         return local == null
@@ -269,7 +266,7 @@ public final class ConnectionOptions {
         try {
             return file == null ? Contexts.NONE : file.read();
         } catch (IOException e) {
-            throw new CliException(ExitCode.FAILURE, "the contexts cannot be read: " + e.getMessage(), e);
+            throw new CliException(ExitCode.FAILURE, "cannot read the contexts file: " + e.getMessage(), e);
         }
     }
 

@@ -26,16 +26,16 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             return of(failure, bootstrap == null ? "" : bootstrap);
         }
         if (error instanceof NoSuchFileException || error instanceof FileNotFoundException) {
-            return new ErrorReport(ExitCode.NOT_FOUND, "there is no file " + error.getMessage(), "");
+            return new ErrorReport(ExitCode.NOT_FOUND, "file not found: " + error.getMessage(), "");
         }
         if (error instanceof AccessDeniedException) {
-            return new ErrorReport(ExitCode.FAILURE, "no permission for " + error.getMessage(), "");
+            return new ErrorReport(ExitCode.FAILURE, "permission denied: " + error.getMessage(), "");
         }
         if (error instanceof InvalidPathException path) {
             return new ErrorReport(
                     ExitCode.FAILURE,
-                    "the locale cannot express the file name " + path.getInput(),
-                    "LC_ALL=C.UTF-8, or another locale with UTF-8, can.");
+                    "the file name " + path.getInput() + " cannot be encoded in the current locale",
+                    "Set LC_ALL=C.UTF-8 or another UTF-8 locale.");
         }
         if (error instanceof IOException) {
             return new ErrorReport(ExitCode.FAILURE, text(error), "");
@@ -43,50 +43,58 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
         return new ErrorReport(
                 ExitCode.FAILURE,
                 error.getClass().getSimpleName() + ": " + text(error),
-                "This looks like a bug. The option --debug shows where it happened.");
+                "This is probably a bug. Run the command with --debug to see the stack trace.");
     }
 
     private static ErrorReport of(MillraceException failure, String bootstrap) {
         String hint = switch (failure.code()) {
-            case UNKNOWN_TOPIC -> "'millrace topic list' shows the topics; 'millrace topic create NAME' makes one.";
-            case UNKNOWN_PARTITION -> "'millrace topic describe TOPIC' shows the partitions.";
-            case UNKNOWN_GROUP -> "A group exists from its first 'millrace consume --group' on.";
+            case UNKNOWN_TOPIC ->
+                "List topics with 'millrace topic list', or create one with 'millrace topic create NAME'.";
+            case UNKNOWN_PARTITION -> "List the partitions with 'millrace topic describe TOPIC'.";
+            case UNKNOWN_GROUP ->
+                "A group is created when it is first used, for example by 'millrace consume --group'.";
             case UNKNOWN_QUEUE ->
-                "'millrace queue list' shows the queues; 'millrace queue create NAME --topic TOPIC' makes one.";
+                "List queues with 'millrace queue list', or create one with 'millrace queue create NAME"
+                        + " --topic TOPIC'.";
             case QUEUE_NOT_EMPTY ->
-                "'millrace queue browse QUEUE --dead' shows them; --force deletes them all the same.";
+                "List the dead messages with 'millrace queue browse QUEUE --dead', or use --force to"
+                        + " delete the queue anyway.";
             case UNKNOWN_NAMESPACE ->
-                "'millrace namespace list' shows the namespaces; 'millrace namespace create NAME' creates one.";
-            case GROUP_HAS_MEMBERS -> "'millrace group describe GROUP' shows them.";
+                "List namespaces with 'millrace namespace list', or create one with 'millrace namespace"
+                        + " create NAME'.";
+            case GROUP_HAS_MEMBERS -> "List the members with 'millrace group describe GROUP'.";
             case TOPIC_ALREADY_EXISTS ->
-                "'topic create' with --if-not-exists uses it as it is, and so does 'queue create' without --create-topic.";
+                "To use the existing topic, run 'topic create' with --if-not-exists, or 'queue create'"
+                        + " without --create-topic.";
             case OFFSET_OUT_OF_RANGE ->
-                "'millrace topic describe TOPIC' shows what can be read; --from start begins there.";
+                "Show the available offsets with 'millrace topic describe TOPIC', or use --from start to"
+                        + " read from the earliest one.";
             case SHARD_UNAVAILABLE, DEADLINE_EXCEEDED, NOT_LEADER, STOPPING -> unreached(text(failure), bootstrap);
             case UNAUTHENTICATED ->
                 text(failure).contains("accepts only TLS")
-                        ? "--ca names the file with the authority of the broker's certificate: ca.pem. On the broker's own"
-                                + " machine, the owner of its data directory sets MILLRACE_DATA_DIRECTORY instead, and names no other broker."
-                        : "'millrace login --user NAME' logs in. On the broker's own machine, the owner of its data directory needs"
-                                + " no login: set MILLRACE_DATA_DIRECTORY, and name no other broker.";
-            case NOT_AUTHORIZED -> "An administrator can allow it: 'millrace allow --help'.";
-            case INTERNAL -> "This looks like a bug. The broker's log has more.";
+                        ? "Use --ca to specify the CA certificate (ca.pem). On the broker's host, the owner of the"
+                                + " data directory can instead set MILLRACE_DATA_DIRECTORY and specify no other broker."
+                        : "Log in with 'millrace login --user NAME'. On the broker's host, the owner of the data"
+                                + " directory can instead set MILLRACE_DATA_DIRECTORY and specify no other broker.";
+            case NOT_AUTHORIZED -> "An administrator can grant the permission; see 'millrace allow --help'.";
+            case INTERNAL -> "This is probably a bug. See the broker's log for details.";
             default -> "";
         };
         if (failure.effect() == Effect.UNKNOWN) {
-            hint = (hint + " It may have taken effect all the same: look before you repeat it.").trim();
+            hint = (hint + " The operation may still have taken effect; check before you retry.").trim();
         }
         return new ErrorReport(exitCode(failure), text(failure), hint);
     }
 
     private static String unreached(String message, String bootstrap) {
         if (message.contains("the TLS connection fails")) {
-            return "--ca names the file with the authority of the broker's certificate, --server-name a name in it.";
+            return "Use --ca to specify the CA certificate, and --server-name to specify a host name in the"
+                    + " broker's certificate.";
         }
         return bootstrap.isEmpty()
                 ? ""
-                : "Does a broker run at " + bootstrap
-                        + "? 'millrace broker --data DIR' starts one; --bootstrap names another.";
+                : "Is a broker running at " + bootstrap
+                        + "? Start one with 'millrace broker --data DIR', or specify another with --bootstrap.";
     }
 
     private static ExitCode exitCode(MillraceException failure) {

@@ -4,15 +4,15 @@ package io.millrace.cli.command;
  * The exit code of a command, for scripts. The numbers are part of the interface and appear in every {@code --help}.
  */
 public enum ExitCode {
-    OK(0, "done"),
-    FAILURE(1, "it failed: a bug, a damaged file, a check that did not hold"),
-    USAGE(2, "the command line is wrong"),
+    OK(0, "success"),
+    FAILURE(1, "general failure, such as a bug, a corrupt file or a failed check"),
+    USAGE(2, "invalid command line"),
     /** The exit code of the JVM itself, with the options that the launcher sets. */
-    OUT_OF_MEMORY(3, "out of memory; MILLRACE_JAVA_OPTS=-Xmx1g gives more"),
-    UNAVAILABLE(4, "no answer in time, or not now: retry, but a write may have taken effect"),
-    REFUSED(5, "the data or the request was refused: a retry fails again"),
-    NOT_FOUND(6, "no such topic, partition, group or file"),
-    UNEQUAL(7, "replicas do not hold equal records, or cannot read what they hold");
+    OUT_OF_MEMORY(3, "out of memory; increase the heap, for example with MILLRACE_JAVA_OPTS=-Xmx1g"),
+    UNAVAILABLE(4, "timed out or temporarily unavailable; you can retry, but a write may have taken effect"),
+    REFUSED(5, "the request or its data was rejected; a retry will fail again"),
+    NOT_FOUND(6, "topic, partition, group or file not found"),
+    UNEQUAL(7, "replicas differ, or a replica cannot read its data");
 
     private final int number;
     private final String meaning;

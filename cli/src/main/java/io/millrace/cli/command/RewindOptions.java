@@ -12,8 +12,8 @@ import picocli.CommandLine.Option;
 public final class RewindOptions {
     @Option(
             names = "--to",
-            paramLabel = "PLACE",
-            description = "start, end, offset:N or time:T (as for 'consume --from').")
+            paramLabel = "POSITION",
+            description = "Target position: start, end, offset:N or time:T (as for 'consume --from').")
     private @Nullable String to;
 
     @Mixin
@@ -23,10 +23,10 @@ public final class RewindOptions {
             names = "--back",
             paramLabel = "TIME",
             converter = Quantities.Span.class,
-            description = "To what was published this long ago: 90s, 15m, 1h30m, 3d.")
+            description = "Go back by this duration from now, such as 90s, 15m, 1h30m or 3d.")
     private @Nullable Duration back;
 
-    @Option(names = "--dry-run", description = "Show what would be, and change nothing.")
+    @Option(names = "--dry-run", description = "Show the result without changing anything.")
     private boolean dryRun;
 
     private @Nullable StartAt place;
@@ -35,7 +35,7 @@ public final class RewindOptions {
     public @Nullable String problem() {
         String typedPlace = to;
         if ((typedPlace == null) == (back == null)) {
-            return "say where to: --to PLACE or --back TIME";
+            return "specify either --to POSITION or --back TIME";
         }
         try {
             place = typedPlace == null ? null : zone.place(typedPlace);

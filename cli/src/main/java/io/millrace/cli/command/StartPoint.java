@@ -23,7 +23,7 @@ final class StartPoint {
             try {
                 return StartAt.offset(Long.parseLong(text.substring("offset:".length())));
             } catch (NumberFormatException e) {
-                throw new IllegalArgumentException("an offset is a whole number, 0 or more, as in offset:1000", e);
+                throw new IllegalArgumentException("the offset must be a non-negative integer, as in offset:1000", e);
             }
         }
         if (text.startsWith("time:")) {

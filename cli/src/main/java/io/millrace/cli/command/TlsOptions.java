@@ -10,31 +10,31 @@ import picocli.CommandLine.Option;
 public final class TlsOptions {
     @Option(
             names = "--tls",
-            description = "Encrypt the connections. Java must know the authority of the brokers' certificates; else use"
-                    + " --ca.")
+            description = "Connect with TLS, using Java's default trust store. For a private CA, use --ca.")
     private boolean tls;
 
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description = "Encrypt the connections; the file has the authority of the brokers' certificates: ca.pem of"
-                    + " 'millrace cert create'. Else the variable MILLRACE_CA.")
+            description = "Connect with TLS and trust the CA certificate in this file, such as the ca.pem from"
+                    + " 'millrace cert create'. Default: MILLRACE_CA.")
     private @Nullable Path authorities;
 
     @Option(
             names = "--cert",
             paramLabel = "FILE",
-            description = "With TLS: a certificate to log in with, instead of a token. Needs --cert-key.")
+            description = "Client certificate for TLS authentication, instead of a token. Requires --cert-key.")
     private @Nullable Path certificate;
 
-    @Option(names = "--cert-key", paramLabel = "FILE", description = "The private key of --cert.")
+    @Option(names = "--cert-key", paramLabel = "FILE", description = "Private key of the client certificate.")
     private @Nullable Path key;
 
     @Option(
             names = "--server-name",
             paramLabel = "NAME",
-            description = "With TLS: a name in the brokers' certificates, if you connect to another one. Those of"
-                    + " 'millrace cert create' have the name millrace. Else the variable MILLRACE_SERVER_NAME.")
+            description = "Host name to verify in the brokers' TLS certificates, if it differs from the address"
+                    + " you connect to. Certificates from 'millrace cert create' include the name millrace."
+                    + " Default: MILLRACE_SERVER_NAME.")
     private @Nullable String serverName;
 
     /** Returns whether the options name a certificate to log in with. */
@@ -53,7 +53,8 @@ public final class TlsOptions {
             return base;
         }
         if (base == null || certificate == null || key == null) {
-            throw new CliException(ExitCode.USAGE, "--cert and --cert-key belong together, and need --ca or --tls");
+            throw new CliException(
+                    ExitCode.USAGE, "--cert and --cert-key must be used together, and require --ca or --tls");
         }
         return base.withCertificate(certificate.toAbsolutePath(), key.toAbsolutePath());
     }

@@ -14,7 +14,7 @@ public final class Version implements IVersionProvider {
         Properties properties = new Properties();
         try (InputStream in = Version.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {
-                throw new IllegalStateException(RESOURCE + " is missing in the jar");
+                throw new IllegalStateException(RESOURCE + " is missing from the jar");
             }
             properties.load(in);
         } catch (IOException e) {

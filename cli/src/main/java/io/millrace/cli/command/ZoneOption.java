@@ -16,9 +16,8 @@ public final class ZoneOption {
             names = "--zone",
             paramLabel = "ZONE",
             converter = Converter.class,
-            description =
-                    "Time zone of times that name no offset, such as Europe/Berlin. Default: they are refused, and"
-                            + " time:2001-01-08 is a day of UTC.")
+            description = "Time zone for times without a UTC offset, such as Europe/Berlin. By default, such times"
+                    + " are rejected, and a date such as time:2001-01-08 is interpreted as UTC.")
     private @Nullable ZoneId zone;
 
     private final InstantSource clock = InstantSource.system();
@@ -46,7 +45,7 @@ public final class ZoneOption {
                 return ZoneId.of(text);
             } catch (DateTimeException e) {
                 throw new TypeConversionException(
-                        "'" + text + "' is no time zone; write one like Europe/Berlin, UTC or +01:00");
+                        "'" + text + "' is not a valid time zone; examples: Europe/Berlin, UTC, +01:00");
             }
         }
     }

@@ -50,7 +50,7 @@ public record ContextFile(Path folder) {
         } catch (NoSuchFileException e) {
             return Contexts.NONE;
         } catch (IllegalArgumentException e) {
-            throw new IOException(path + " is damaged (" + e.getMessage() + "): correct it, or delete it", e);
+            throw new IOException(path + " is corrupt (" + e.getMessage() + "); fix or delete the file", e);
         }
         SortedMap<String, Context> byName = new TreeMap<>();
         for (String key : lines.stringPropertyNames()) {

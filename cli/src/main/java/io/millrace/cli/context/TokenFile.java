@@ -42,7 +42,7 @@ public record TokenFile(Path folder) {
         // a temporary file belongs to its owner alone
         Path half = Files.createTempFile(folder, "tokens", ".new");
         try (Writer writer = Files.newBufferedWriter(half, StandardCharsets.UTF_8)) {
-            tokens.store(writer, "Written by 'millrace login'. Each token gives the rights of its user.");
+            tokens.store(writer, "Written by 'millrace login'. Each token grants the permissions of its user.");
         }
         Files.move(half, folder.resolve(NAME), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
@@ -55,7 +55,7 @@ public record TokenFile(Path folder) {
         } catch (NoSuchFileException e) {
             return tokens;
         } catch (IllegalArgumentException e) {
-            throw new IOException(path + " is damaged: delete it, and log in again", e);
+            throw new IOException(path + " is corrupt; delete it and log in again", e);
         }
         return tokens;
     }

@@ -77,7 +77,7 @@ public final class Demo {
         try (MillraceClient client = Millrace.connect(config())) {
             createTopic(client);
             append(client);
-            Replay whole = replayFromStart(client, "Replay from the start");
+            Replay whole = replayFromStart(client, "Replay from the beginning");
             showTopOrigins(whole);
             replayFromTime(client);
             replayOneKey(
@@ -86,7 +86,7 @@ public final class Demo {
                             ? Optional.empty()
                             : Optional.of(whole.seen().get(0)));
             readAsGroupThroughKill(client);
-            replayFromStart(client, "Replay after the kill");
+            replayFromStart(client, "Replay after the crash");
         }
         return checks;
     }
@@ -104,7 +104,7 @@ public final class Demo {
     }
 
     private void startBroker() throws IOException, InterruptedException {
-        console.chapter("A broker");
+        console.chapter("Start a broker");
         Duration took = broker.start();
         console.say("process " + broker.pid() + " listens on " + broker.address() + ", ready after "
                 + Figures.duration(took));
@@ -113,15 +113,15 @@ public final class Demo {
     }
 
     private void createTopic(MillraceClient client) {
-        console.chapter("A topic");
+        console.chapter("Create a topic");
         client.admin().createTopic(NewTopic.of(TOPIC, PARTITIONS));
-        console.say(
-                TOPIC + ": " + PARTITIONS + " partitions; records with the same key share one, and keep their order");
+        console.say(TOPIC + ": " + PARTITIONS
+                + " partitions; records with the same key go to the same partition, in order");
     }
 
     private void append(MillraceClient client) throws IOException {
-        console.chapter(
-                "Append " + Figures.count(flights.events().size()) + " events, keyed by origin, at their own time");
+        console.chapter("Append " + Figures.count(flights.events().size())
+                + " events, keyed by origin, with their original timestamps");
         AtomicLong acknowledged = new AtomicLong();
         AtomicReference<@Nullable MillraceException> failure = new AtomicReference<>();
         Progress progress = console.progress("events");
@@ -150,8 +150,7 @@ public final class Demo {
             throw new IOException("an event was not acknowledged: " + error.getMessage(), error);
         }
         console.say(speed(acknowledged.get(), flights.bytes(), took));
-        checks.equal(
-                "appended, each acknowledged only once it was forced to disk:", FlightFacts.EVENTS, acknowledged.get());
+        checks.equal("events acknowledged after fsync:", FlightFacts.EVENTS, acknowledged.get());
     }
 
     private static ProducerRecord record(Flight flight) {
@@ -173,11 +172,9 @@ public final class Demo {
             readToEnd(consumer, partitions(), replay);
         }
         checks.equal("events:", FlightFacts.EVENTS, replay.events());
-        checks.equal("sum of delay, in minutes:", FlightFacts.DELAY_SUM_MINUTES, replay.delaySumMinutes());
+        checks.equal("total delay in minutes:", FlightFacts.DELAY_SUM_MINUTES, replay.delaySumMinutes());
         checks.equal("origins:", FlightFacts.ORIGINS, replay.origins());
-        checks.none(
-                "every origin's events in the order of the file, byte for byte, each at its own time",
-                replay.problem());
+        checks.none("each origin's events match the file in order, content and timestamp", replay.problem());
         return replay;
     }
 
@@ -196,7 +193,7 @@ public final class Demo {
         console.out().println();
         FlightFacts.topOrigins()
                 .forEach((origin, events) -> checks.equal(
-                        "events of " + origin + ":",
+                        "events from " + origin + ":",
                         events,
                         seen.stream()
                                 .filter(each -> each.origin().equals(origin))
@@ -216,8 +213,8 @@ public final class Demo {
             }
             readToEnd(consumer, partitions(), replay);
         }
-        checks.equal("events from then on:", FlightFacts.EVENTS_LATER, replay.events());
-        checks.none("every origin's events in the order of the file", replay.problem());
+        checks.equal("events since that time:", FlightFacts.EVENTS_LATER, replay.events());
+        checks.none("each origin's events are in file order", replay.problem());
     }
 
     private void replayOneKey(MillraceClient client, Optional<Replay.Seen> largest) throws IOException {
@@ -226,14 +223,14 @@ public final class Demo {
         }
         String origin = largest.get().origin();
         TopicPartition partition = new TopicPartition(TOPIC, largest.get().partition());
-        console.chapter("Replay of one key: " + origin + ", from partition " + partition.partition() + " alone");
+        console.chapter("Replay one key: " + origin + ", reading only partition " + partition.partition());
         Replay replay = new Replay(flights, flight -> flight.origin().equals(origin));
         try (Consumer consumer = client.newConsumer()) {
             consumer.assign(List.of(partition));
             readToEnd(consumer, List.of(partition), replay);
         }
-        checks.equal("events of " + origin + ":", replay.expected(), replay.events());
-        checks.none("in the order of the file", replay.problem());
+        checks.equal("events from " + origin + ":", replay.expected(), replay.events());
+        checks.none("the events are in file order", replay.problem());
     }
 
     private void readToEnd(Consumer consumer, List<TopicPartition> partitions, Replay replay) throws IOException {
@@ -259,7 +256,7 @@ public final class Demo {
     }
 
     private void readAsGroupThroughKill(MillraceClient client) throws IOException, InterruptedException {
-        console.chapter("Group '" + GROUP + "' reads, and the broker is killed halfway");
+        console.chapter("Consume as group '" + GROUP + "', and kill the broker halfway");
         Replay replay = new Replay(flights, flight -> true);
         long half = flights.events().size() / 2;
         try (Consumer consumer = client.newConsumer()) {
@@ -270,17 +267,18 @@ public final class Demo {
             console.say("kill -9 " + pid);
         }
         Duration took = broker.start();
-        console.say("process " + broker.pid() + " on the same directory, ready after " + Figures.duration(took));
+        console.say("restarted as process " + broker.pid() + " with the same data directory, ready after "
+                + Figures.duration(took));
         long before = replay.events();
         boolean atEnd;
         try (Consumer consumer = client.newConsumer()) {
             atEnd = readAsGroup(consumer, replay, count -> false);
         }
-        console.say("a second member of the group continues at the committed positions: "
-                + Figures.count(replay.events() - before) + " events to the end");
-        checks.equal("events to the group, each exactly once:", FlightFacts.EVENTS, replay.events());
+        console.say("a second group member resumed from the committed offsets and read the remaining "
+                + Figures.count(replay.events() - before) + " events");
+        checks.equal("events delivered to the group exactly once:", FlightFacts.EVENTS, replay.events());
         checks.none(
-                "every origin's events in the order of the file, across the kill",
+                "each origin's events are in file order, despite the crash",
                 atEnd ? replay.problem() : Optional.of("the end was not reached"));
     }
 

@@ -68,8 +68,7 @@ final class DemoBroker {
         Process started = spawn(full);
         while (!Files.exists(ready)) {
             if (started.waitFor(10, TimeUnit.MILLISECONDS)) {
-                throw new IOException(
-                        "the broker ended with exit code " + started.exitValue() + " before it was ready");
+                throw new IOException("the broker exited with code " + started.exitValue() + " before it was ready");
             }
             if (nanos.getAsLong() - startNanos > START_TIMEOUT.toNanos()) {
                 throw new IOException("the broker was not ready within " + START_TIMEOUT.toMinutes() + " min");
@@ -92,7 +91,7 @@ final class DemoBroker {
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));
         synchronized (lock) {
             if (abandoned) {
-                throw new IOException("the demo is ending");
+                throw new IOException("the demo is shutting down");
             }
             Process started = builder.start();
             process = started;

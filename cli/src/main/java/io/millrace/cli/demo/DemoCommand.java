@@ -12,21 +12,21 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "demo",
-        header = "Real events through a real broker, checked.",
-        description = "Appends 200,000 real events to a broker of its own, replays them from the start, from a point in"
-                + " time and by key, kills the broker (-9) while a group reads, and checks everything that comes back."
-                + " Leaves nothing behind.",
+        header = "Run a self-checking demo with a temporary broker.",
+        description = "Starts a temporary broker and appends 200,000 flight events. Replays them from the"
+                + " beginning, from a timestamp and by key, then kills the broker (kill -9) while a"
+                + " consumer group is reading. Verifies every record that it reads, and deletes its data" + " on exit.",
         footer = {"", "Examples:", "  millrace demo", "  millrace demo --keep"})
 public final class DemoCommand extends TerminalCommand {
     private static final String EVENTS = "flights-200k.ndjson.gz";
 
-    @Option(names = "--keep", description = "Leave the broker running and its data in place at the end.")
+    @Option(names = "--keep", description = "Keep the broker running and keep its data after the demo.")
     private boolean keep;
 
     @Option(
             names = "--directory",
             paramLabel = "DIR",
-            description = "Where the temporary directory is made. Default: the system's folder for such.")
+            description = "Parent directory for the demo's data. Default: the system's temporary directory.")
     private @Nullable Path parent;
 
     @Override
@@ -34,15 +34,15 @@ public final class DemoCommand extends TerminalCommand {
         Path home = terminal.home();
         if (home == null) {
             throw new CliException(
-                    ExitCode.USAGE, "the demo starts a broker through the launcher: run it as ./millrace demo");
+                    ExitCode.USAGE, "the demo must be started through the launcher script: ./millrace demo");
         }
         Path events = home.resolve("deploy").resolve("demo").resolve(EVENTS);
         if (!Files.exists(events)) {
-            throw new CliException(ExitCode.NOT_FOUND, "the demo's events are missing: " + events);
+            throw new CliException(ExitCode.NOT_FOUND, "demo data file not found: " + events);
         }
         Path where = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
         if (!Files.isDirectory(where)) {
-            throw new CliException(ExitCode.NOT_FOUND, "there is no directory " + where);
+            throw new CliException(ExitCode.NOT_FOUND, "directory not found: " + where);
         }
         String launcher = home.resolve("millrace").toString();
         Demo.Console console =

@@ -31,7 +31,7 @@ public record DemoSession(Demo.Console console, Setup setup) {
         long startNanos = console.nanos().getAsLong();
         console.out()
                 .println(console.style().strong("Millrace demo")
-                        + ": real events through a real broker, every claim checked");
+                        + ": write, replay and verify flight events on a temporary broker");
         Flights flights = Flights.load(setup.events());
         Path directory = Files.createTempDirectory(setup.parent(), "millrace-demo-");
         DemoBroker broker = new DemoBroker(setup.command(), directory, console.nanos());
@@ -66,43 +66,43 @@ public record DemoSession(Demo.Console console, Setup setup) {
     private void lastWords(DemoBroker broker) throws IOException {
         String log = broker.logTail();
         if (!log.isEmpty()) {
-            console.chapter("The end of the broker's log");
+            console.chapter("Last lines of the broker's log");
             log.lines().forEach(console::say);
         }
     }
 
     private void conclude(Checklist checks, Duration took) {
         console.out().println();
-        String time = " (" + Figures.duration(took) + " in all)";
+        String time = " (total time " + Figures.duration(took) + ")";
         if (checks.failed() == 0) {
-            console.out().println(console.style().good("All " + checks.held() + " checks hold") + time);
+            console.out().println(console.style().good("All " + checks.held() + " checks passed") + time);
         } else {
             console.out()
                     .println(console.style()
                                     .bad(Figures.count(checks.failed(), "check") + " failed, " + checks.held()
-                                            + " hold")
+                                            + " passed")
                             + time);
         }
     }
 
     private void next(DemoBroker broker, Path directory, boolean kept) {
         String millrace = setup.millrace();
-        console.chapter("Where to go next");
+        console.chapter("Next steps");
         if (kept) {
-            console.say("The broker still runs:");
+            console.say("The broker is still running:");
             console.say("  export MILLRACE_BOOTSTRAP=" + broker.address());
             console.say("  " + millrace + " topic describe flights");
             console.say(
                     "  " + millrace + " consume flights --from time:" + FlightFacts.LATER + " --max 5 --format json");
             console.say("  " + millrace + " group positions demo flights");
             console.say("  curl -s " + broker.metricsUrl());
-            console.say("To end it and remove its data: kill " + broker.pid() + "; rm -r " + directory);
+            console.say("To stop it and delete its data: kill " + broker.pid() + "; rm -r " + directory);
             return;
         }
-        console.say(millrace + " demo --keep              the same, and the broker stays for you to look around");
-        console.say(millrace + " broker --data ./data     a broker of your own");
-        console.say(millrace + " --help                   all commands");
-        console.say("README.md and docs/                 how it works, and what it promises");
+        console.say(millrace + " demo --keep              run the demo and keep the broker running");
+        console.say(millrace + " broker --data ./data     start your own broker");
+        console.say(millrace + " --help                   list all commands");
+        console.say("README.md and docs/                 read about the design and the guarantees");
     }
 
     /** Removes the hook. Returns {@code false} if the JVM is already shutting down, and the hook does the cleanup. */
@@ -120,7 +120,7 @@ public record DemoSession(Demo.Console console, Setup setup) {
         try (Stream<Path> files = Files.walk(directory)) {
             files.sorted(Comparator.reverseOrder()).forEach(DemoSession::delete);
         } catch (IOException | UncheckedIOException e) {
-            System.err.println("millrace: " + directory + " could not be removed whole: " + e.getMessage());
+            System.err.println("millrace: failed to delete " + directory + " completely: " + e.getMessage());
         }
     }
 

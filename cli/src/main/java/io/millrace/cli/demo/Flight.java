@@ -26,7 +26,7 @@ record Flight(byte[] json, String origin, long timestampMillis, int delayMinutes
             int delay = 0;
             try (JsonParser json = JSON.createParser(line)) {
                 if (json.nextToken() != JsonToken.START_OBJECT) {
-                    throw new BadLineException("it is no flight");
+                    throw new BadLineException("not a flight event");
                 }
                 while (json.nextToken() != JsonToken.END_OBJECT) {
                     String name = json.currentName();
@@ -39,7 +39,7 @@ record Flight(byte[] json, String origin, long timestampMillis, int delayMinutes
                     }
                 }
             } catch (IOException e) {
-                throw new BadLineException("it is no flight: " + e.getMessage(), e);
+                throw new BadLineException("not a flight event: " + e.getMessage(), e);
             }
             return new Flight(line, origin, timestamps.parseMillis(date), delay);
         }

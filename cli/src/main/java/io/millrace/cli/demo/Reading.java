@@ -46,8 +46,8 @@ final class Reading {
             List<ConsumerRecord> records = source.poll(POLL);
             long now = nanos.getAsLong();
             if (records.isEmpty() && now - lastNanos > PATIENCE.toNanos()) {
-                throw new IOException(
-                        "no record came for " + PATIENCE.toSeconds() + " s; " + open + " are not at their end");
+                throw new IOException("no records received for " + PATIENCE.toSeconds() + " s; partitions " + open
+                        + " were not read to the end");
             }
             if (!records.isEmpty()) {
                 lastNanos = now;

@@ -15,7 +15,7 @@ record ReadyFile(int port, int httpPort) {
         int httpPort = 0;
         try (JsonParser json = new JsonFactory().createParser(Files.readAllBytes(file))) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
-                throw new IOException("the ready file " + file + " is no JSON object");
+                throw new IOException("the ready file " + file + " does not contain a JSON object");
             }
             while (json.nextToken() != JsonToken.END_OBJECT) {
                 String name = json.currentName();

@@ -66,9 +66,9 @@ final class Replay {
             return;
         }
         if (!new String(key, StandardCharsets.UTF_8).equals(flight.origin())) {
-            report(record, "has the key of another origin");
+            report(record, "has a key that does not match its origin");
         } else if (record.timestampMillis() != flight.timestampMillis()) {
-            report(record, "has the time " + Instant.ofEpochMilli(record.timestampMillis()) + " instead of its own");
+            report(record, "has the wrong timestamp " + Instant.ofEpochMilli(record.timestampMillis()));
         } else if (wanted.test(flight)) {
             follow(record, flight);
         }
@@ -77,20 +77,21 @@ final class Replay {
     private void follow(ConsumerRecord record, Flight flight) {
         Origin origin = origins.get(flight.origin());
         if (origin == null || origin.next == origin.events.size()) {
-            report(record, "is one event of " + flight.origin() + " too many");
+            report(record, "is an unexpected extra event from " + flight.origin());
             return;
         }
         if (origin.partition < 0) {
             origin.partition = record.partition();
         }
         if (origin.partition != record.partition()) {
-            report(record, "has an origin that stood on partition " + origin.partition + " before");
+            report(record, "has an origin that was previously in partition " + origin.partition);
             return;
         }
         if (!Arrays.equals(origin.events.get(origin.next).json(), flight.json())) {
             report(
                     record,
-                    "is not event " + Figures.count(origin.next + 1L) + " of " + flight.origin() + " in the file");
+                    "does not match event " + Figures.count(origin.next + 1L) + " from " + flight.origin()
+                            + " in the file");
             return;
         }
         origin.next++;

@@ -23,11 +23,12 @@ public final class Brokers {
             findings.add(
                     look.failure().isEmpty()
                             ? Finding.ok(
-                                    "broker", who + " answers in " + millis(look.roundTrip()) + ", " + look.version())
+                                    "broker", who + " responded in " + millis(look.roundTrip()) + ", " + look.version())
                             : Finding.bad(
                                     "broker",
-                                    who + " does not answer: " + look.failure(),
-                                    "If it runs, open its port to this machine, or correct listen.advertised-host; clients that cannot reach each broker take --forward."));
+                                    who + " is not responding: " + look.failure(),
+                                    "If the broker is running, open its port to this machine or correct"
+                                            + " listen.advertised-host. Clients that cannot reach every broker can use --forward."));
         }
         List<BrokerLook> answered =
                 looks.stream().filter(look -> look.failure().isEmpty()).toList();
@@ -44,15 +45,17 @@ public final class Brokers {
         if (versions.size() > 1) {
             return Finding.warning(
                     "versions",
-                    "the brokers are of " + String.join(" and ", versions),
-                    "That is well during an upgrade: finish it, one broker after the other (docs/operate/upgrade.md).");
+                    "the brokers run versions " + String.join(" and ", versions),
+                    "This is normal during a rolling upgrade. Upgrade the remaining brokers one at a time"
+                            + " (see docs/operate/upgrade.md).");
         }
         return versions.contains(own)
-                ? Finding.ok("versions", "the brokers and this tool are of " + own)
+                ? Finding.ok("versions", "the brokers and this tool run version " + own)
                 : Finding.warning(
                         "versions",
-                        "the brokers are of " + versions.first() + ", this tool of " + own,
-                        "They understand each other; take the tool of the same release to have all that the brokers can.");
+                        "the brokers run version " + versions.first() + ", but this tool is version " + own,
+                        "The versions are compatible. To use all broker features, install the tool from the same"
+                                + " release.");
     }
 
     private static List<Finding> clocks(List<BrokerLook> looks) {
@@ -65,12 +68,12 @@ public final class Brokers {
     private static Finding clock(BrokerLook look, Duration ahead) {
         Duration apart = ahead.abs();
         if (apart.compareTo(CLOCK_TOLERANCE) <= 0) {
-            return Finding.ok("clock", "broker " + look.id() + " has this machine's time");
+            return Finding.ok("clock", "the clock of broker " + look.id() + " is in sync with this machine");
         }
-        String found = "broker " + look.id() + " is " + Figures.duration(apart)
+        String found = "the clock of broker " + look.id() + " is " + Figures.duration(apart)
                 + (ahead.isNegative() ? " behind" : " ahead of") + " this machine";
-        String advice =
-                "Have chrony or another NTP service set both clocks: records age and come due by the brokers' time.";
+        String advice = "Synchronize both clocks with NTP, for example with chrony. Retention and delayed"
+                + " delivery depend on the brokers' clocks.";
         return apart.compareTo(CLOCK_WRONG) > 0
                 ? Finding.bad("clock", found, advice)
                 : Finding.warning("clock", found, advice);

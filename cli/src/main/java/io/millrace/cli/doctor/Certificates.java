@@ -15,7 +15,8 @@ import java.util.List;
 final class Certificates {
     private static final String SUBJECT = "tls";
     private static final int WARNING_DAYS = 30;
-    private static final String ADVICE = "Renew it ('millrace cert renew'), and replace the broker's files.";
+    private static final String ADVICE =
+            "Renew the certificate with 'millrace cert renew', and replace the broker's files.";
 
     private Certificates() {}
 
@@ -38,7 +39,7 @@ final class Certificates {
         try {
             certificates = Pem.certificates(Files.readAllBytes(file));
         } catch (IOException | GeneralSecurityException e) {
-            return Finding.warning(SUBJECT, file + " cannot be read: " + e.getMessage(), "");
+            return Finding.warning(SUBJECT, "cannot read " + file + ": " + e.getMessage(), "");
         }
         Instant end = certificates.stream()
                 .map(each -> each.getNotAfter().toInstant())
@@ -47,7 +48,7 @@ final class Certificates {
         long days = Duration.between(now, end).toDays();
         String found = file + " is valid until " + end;
         if (!end.isAfter(now)) {
-            return Finding.bad(SUBJECT, file + " has expired: " + end, ADVICE);
+            return Finding.bad(SUBJECT, file + " expired at " + end, ADVICE);
         }
         return days < WARNING_DAYS ? Finding.warning(SUBJECT, found, ADVICE) : Finding.ok(SUBJECT, found);
     }

@@ -19,19 +19,19 @@ final class ClusterSecurity {
         }
         String found = levels.toString();
         if (levels.isMixed()) {
-            return Optional.of(
-                    Finding.warning(
-                            SUBJECT,
-                            found,
-                            "Set 'security' to the same value on all brokers, and restart those that differ (docs/operate/security.md)."));
+            return Optional.of(Finding.warning(
+                    SUBJECT,
+                    found,
+                    "Set 'security' to the same value on all brokers, and restart the changed brokers (see"
+                            + " docs/operate/security.md)."));
         }
         return Optional.of(
                 levels.isSecured() || isLocal(cluster)
                         ? Finding.ok(SUBJECT, found)
                         : Finding.warning(
                                 SUBJECT,
-                                found + ": every client that reaches the brokers can read and delete everything",
-                                "Secure the cluster (docs/operate/security.md), or keep its network closed."));
+                                found + ": any client that can reach the brokers can read and delete all data",
+                                "Enable security (see docs/operate/security.md), or restrict network access to the cluster."));
     }
 
     private static boolean isLocal(ClusterDescription cluster) {

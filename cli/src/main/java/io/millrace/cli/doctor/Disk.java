@@ -48,15 +48,16 @@ public final class Disk {
             if (isOpenToOthers(directory) && isOpenToOthers(directory.resolve("shards"))) {
                 findings.add(Finding.warning(
                         SUBJECT,
-                        "all users of this machine can read the records in " + directory.resolve("shards"),
-                        "Start the broker once, which closes the folder to them, or run chmod 700 on it."));
+                        "all users on this machine can read the records in " + directory.resolve("shards"),
+                        "Run chmod 700 on the directory, or start the broker, which restricts the permissions"
+                                + " automatically."));
             }
             return List.copyOf(findings);
         } catch (IOException e) {
             return List.of(Finding.bad(
                     SUBJECT,
-                    folder + " cannot be written: " + e,
-                    "The user that runs the broker needs write access; --data names another folder."));
+                    "cannot write to " + folder + ": " + e,
+                    "Give the broker's user write access, or specify another directory with --data."));
         }
     }
 
@@ -78,23 +79,21 @@ public final class Disk {
             return Finding.bad(
                     SUBJECT,
                     found,
-                    "This is memory: what is stored there ends with the machine. Take a folder on a disk.");
+                    "This file system is in memory, so its data is lost on reboot. Use a directory on a disk.");
         }
         if (OVER_THE_NETWORK.contains(type)) {
             return Finding.warning(
-                    SUBJECT,
-                    found,
-                    "Locks and forces of network file systems promise less than a disk's. Take a local one.");
+                    SUBJECT, found, "Network file systems have weaker locking and fsync guarantees. Use a local disk.");
         }
         if (usable < RESERVE) {
             return Finding.bad(
                     SUBJECT,
                     found,
-                    "A broker refuses appends with less than storage.disk-reserve (1 GiB) free: make room, or trim"
-                            + " topics.");
+                    "A broker rejects writes when free space is below storage.disk-reserve (1 GiB). Free"
+                            + " disk space or trim topics.");
         }
         return usable < Math.max(10 * RESERVE, total / 10)
-                ? Finding.warning(SUBJECT, found, "That is little: set retention, or take a larger disk.")
+                ? Finding.warning(SUBJECT, found, "Free space is low. Configure retention or use a larger disk.")
                 : Finding.ok(SUBJECT, found);
     }
 
@@ -102,17 +101,16 @@ public final class Disk {
     static Finding judgeForces(long[] micros) {
         long median = micros[micros.length / 2];
         long late = micros[micros.length * 99 / 100];
-        String found = "forces a write in " + millis(median) + ", 99 % within " + millis(late);
+        String found = "fsync latency: median " + millis(median) + ", p99 " + millis(late);
         if (median < 20) {
             return Finding.warning(
                     SUBJECT,
                     found,
-                    "No disk is that fast: forces do not reach it, and a power cut takes what was acknowledged. In a"
-                            + " test that does not matter.");
+                    "This is too fast for a real disk. The fsync calls probably do not reach it, so a power"
+                            + " failure can lose acknowledged records. This is acceptable only for testing.");
         }
-        String advice =
-                "Each acknowledgement waits for that. A disk whose cache survives a power cut (most NVMe disks for"
-                        + " servers) takes well under a millisecond.";
+        String advice = "Every acknowledgement waits for an fsync. A disk with power-loss protection, such as"
+                + " most server NVMe drives, needs well under a millisecond.";
         return median > 20_000 || late > 200_000
                 ? Finding.bad(SUBJECT, found, advice)
                 : median > 5_000 || late > 50_000

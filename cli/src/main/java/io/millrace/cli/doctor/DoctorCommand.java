@@ -29,19 +29,18 @@ import picocli.CommandLine.Option;
 /** {@code doctor}: checks everything outside of Millrace that slows or stops it, each with a verdict and advice. */
 @Command(
         name = "doctor",
-        header = "Look at this machine and the cluster: what is wrong, and what to do about it.",
-        description =
-                "Looks at the Java, the limit of open files, the ports, the disk (room, and how long it takes to force a"
-                        + " write), the certificates of a broker here, whether the cluster is secured, and at each"
-                        + " broker: whether this machine reaches it, also at the address for clients of Kafka, its version"
-                        + " and its clock.",
+        header = "Check this machine and the cluster for problems, and suggest fixes.",
+        description = "Checks the Java version, the open file limit, the ports, free disk space, fsync"
+                + " latency, the local broker's certificates and the cluster's security settings. Also"
+                + " checks the version and clock of each broker, and whether its gRPC and Kafka addresses"
+                + " are reachable from this machine.",
         footer = {
             "",
             "Examples:",
             "  millrace doctor --data /var/lib/millrace",
             "  millrace doctor --context production -o json",
             "",
-            "Ends with 1 where something is bad; a warning is none."
+            "Exits with 1 if a check fails. Warnings do not affect the exit code."
         })
 public final class DoctorCommand extends TerminalCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -57,7 +56,8 @@ public final class DoctorCommand extends TerminalCommand {
             names = "--data",
             paramLabel = "DIR",
             defaultValue = ".",
-            description = "Where a broker keeps its data, or is to: its disk is looked at. Default: this folder.")
+            description = "Data directory whose disk is checked. It does not have to exist yet. Default: the"
+                    + " current directory.")
     private Path data = Path.of(".");
 
     @Override
@@ -109,8 +109,9 @@ public final class DoctorCommand extends TerminalCommand {
             return List.of(new Finding(
                     "cluster",
                     target.origin().isEmpty() ? Verdict.WARNING : Verdict.BAD,
-                    "no broker answers at " + target.bootstrap() + ": " + e.getMessage(),
-                    "'millrace broker --data DIR' starts one; --bootstrap or --context names others."));
+                    "no broker is responding at " + target.bootstrap() + ": " + e.getMessage(),
+                    "Start a broker with 'millrace broker --data DIR', or specify another with --bootstrap"
+                            + " or --context."));
         }
         if (!target.forward()) {
             cluster.brokers().stream()
@@ -125,9 +126,9 @@ public final class DoctorCommand extends TerminalCommand {
         ClusterSecurity.look(cluster).ifPresent(findings::add);
         cluster.problems()
                 .forEach(problem -> findings.add(
-                        new Finding("cluster", Verdict.BAD, problem, "'millrace cluster status' shows more.")));
+                        new Finding("cluster", Verdict.BAD, problem, "Run 'millrace cluster status' for details.")));
         if (cluster.problems().isEmpty()) {
-            findings.add(new Finding("cluster", Verdict.OK, "the brokers see nothing wrong", ""));
+            findings.add(new Finding("cluster", Verdict.OK, "the brokers report no problems", ""));
         }
         return List.copyOf(findings);
     }

@@ -22,7 +22,8 @@ public final class JavaVersion {
                 : Finding.warning(
                         SUBJECT,
                         found,
-                        "Millrace is tried with Java " + OLDEST + " to " + NEWEST
-                                + ": set JAVA_HOME to one of them, or take the release, which brings its own.");
+                        "Millrace is tested with Java " + OLDEST + " to " + NEWEST
+                                + ". Set JAVA_HOME to one of these versions, or use the release archive, which includes a"
+                                + " Java runtime.");
     }
 }

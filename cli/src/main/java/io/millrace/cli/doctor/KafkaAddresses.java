@@ -24,7 +24,7 @@ final class KafkaAddresses {
     }
 
     static Finding look(int broker, String address, Duration patience) {
-        String found = "Kafka clients are told " + address + " for broker " + broker;
+        String found = "broker " + broker + " advertises the Kafka address " + address;
         int colon = address.lastIndexOf(':');
         InetSocketAddress target =
                 new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
@@ -37,8 +37,10 @@ final class KafkaAddresses {
         } catch (IOException e) {
             return Finding.warning(
                     "kafka",
-                    found + ", which this machine does not reach: " + e.getMessage(),
-                    "If clients of Kafka run here, correct kafka.advertised-host and kafka.advertised-port of the broker, or open the port. A client in another network needs kafka.outside-port.");
+                    found + ", which is not reachable from this machine: " + e.getMessage(),
+                    "If Kafka clients run on this machine, open the port or correct the broker's"
+                            + " kafka.advertised-host and kafka.advertised-port. For clients in another network, set"
+                            + " kafka.outside-port.");
         }
     }
 }

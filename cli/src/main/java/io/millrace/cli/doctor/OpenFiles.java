@@ -19,7 +19,8 @@ public final class OpenFiles {
 
     private static final long TOO_FEW = 4_096;
     private static final String ADVICE =
-            "Each connection and each segment file is one. For this shell: ulimit -n 1048576; for a service of systemd: LimitNOFILE=1048576.";
+            "Each connection and segment file uses a file descriptor. Raise the limit with 'ulimit"
+                    + " -n 1048576' in a shell, or LimitNOFILE=1048576 in a systemd unit.";
 
     private OpenFiles() {}
 
@@ -41,7 +42,7 @@ public final class OpenFiles {
             return Optional.of(Finding.ok(SUBJECT, "no limit"));
         }
         long limit = Long.parseLong(line.group(1));
-        String found = "up to " + Figures.count(limit) + " for a process";
+        String found = "up to " + Figures.count(limit) + " per process";
         return Optional.of(
                 limit >= ENOUGH
                         ? Finding.ok(SUBJECT, found)

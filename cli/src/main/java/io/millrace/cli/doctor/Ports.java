@@ -31,11 +31,12 @@ public final class Ports {
         String found = taken.stream().map(String::valueOf).collect(Collectors.joining(", "))
                 + (taken.size() == 1 ? " is" : " are") + " in use on this machine";
         return runsHere
-                ? Finding.ok(SUBJECT, found + ", where a broker runs")
+                ? Finding.ok(SUBJECT, found + ", where a broker is running")
                 : Finding.warning(
                         SUBJECT,
                         found,
-                        "A broker here needs others: listen.port, http.port, cluster.port, cluster.raft-port, cluster.payload-port.");
+                        "To run a broker on this machine, configure other ports: listen.port, http.port,"
+                                + " cluster.port, cluster.raft-port, cluster.payload-port.");
     }
 
     private static boolean isFree(int port) {

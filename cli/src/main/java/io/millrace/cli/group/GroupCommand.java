@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "group",
-        header = "See how far groups have read, why one stands still, and change it.",
+        header = "Manage consumer groups and their offsets.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             GroupListCommand.class,
@@ -28,7 +28,7 @@ import picocli.CommandLine.Command;
         })
 public final class GroupCommand extends CommandGroup {
     public GroupCommand() {
-        super(
-                "'list', 'describe', 'explain', 'positions', 'reset', 'pause', 'resume', 'export', 'import' or 'delete' must follow");
+        super("missing subcommand: expected list, describe, explain, positions, reset, pause, resume,"
+                + " export, import or delete");
     }
 }

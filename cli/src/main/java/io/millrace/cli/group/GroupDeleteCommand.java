@@ -13,32 +13,34 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete",
-        header = "Delete a group and its positions, for ever.",
+        header = "Permanently delete a group and its committed offsets.",
         footer = {"", "Examples:", "  millrace group delete billing", "  millrace group delete billing --yes --force"})
 final class GroupDeleteCommand extends ClientCommand {
-    @Parameters(paramLabel = "GROUP", description = "Its name.")
+    @Parameters(paramLabel = "GROUP", description = "Group name.")
     private String name = "";
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask. Needed where no person sits at a terminal.")
+            description = "Do not prompt for confirmation. Required if standard input is not a terminal.")
     private boolean yes;
 
-    @Option(names = "--force", description = "Also where it has members: they are sent away.")
+    @Option(
+            names = "--force",
+            description = "Delete the group even if it has active members. They are removed from the group.")
     private boolean force;
 
     @Override
     protected void check() {
         if (!yes && !terminal.inIsTerminal()) {
-            throw usage(
-                    "there is no terminal to ask for confirmation: give --yes to delete the group and its positions");
+            throw usage("cannot prompt for confirmation without a terminal; use --yes to delete the group and"
+                    + " its committed offsets");
         }
     }
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
         if (!yes) {
-            terminal.err().print("Type the group's name to delete its positions for ever: ");
+            terminal.err().print("Type the group name to permanently delete its committed offsets: ");
             terminal.err().flush();
             String answer = new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
             if (answer == null || !answer.trim().equals(name)) {

@@ -16,10 +16,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
-        header = "Show a group's members, its partitions, and how far behind it is.",
+        header = "Show a group's members, partitions and lag.",
         footer = {"", "Examples:", "  millrace group describe billing", "  millrace group describe billing -o json"})
 final class GroupDescribeCommand extends ListingCommand {
-    @Parameters(paramLabel = "GROUP", description = "Its name.")
+    @Parameters(paramLabel = "GROUP", description = "Group name.")
     private String name = "";
 
     @Override

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "explain",
-        header = "Say of each partition of a group why no records are delivered.",
+        header = "Explain, for each partition, why a group is not receiving records.",
         footer = {
             "",
             "Examples:",
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
             "  millrace group explain billing -o json | jq -r '.[].kind'"
         })
 final class GroupExplainCommand extends ListingCommand {
-    @Parameters(paramLabel = "GROUP", description = "Its name.")
+    @Parameters(paramLabel = "GROUP", description = "Group name.")
     private String name = "";
 
     @Override

@@ -13,13 +13,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "export",
-        header = "Write down where a group stands.",
-        description =
-                "Prints the group's positions as JSON, for 'millrace group import'. Records that were finished ahead"
-                        + " of a position are not in it: they are read again.",
+        header = "Export a group's committed offsets.",
+        description = "Prints the offsets as JSON for 'millrace group import'. Records beyond a committed"
+                + " offset that were completed out of order are not included, so they are delivered again"
+                + " after an import.",
         footer = {"", "Example:", "  millrace group export billing > billing.json"})
 final class GroupExportCommand extends ClientCommand {
-    @Parameters(paramLabel = "GROUP", description = "Its name.")
+    @Parameters(paramLabel = "GROUP", description = "Group name.")
     private String name = "";
 
     @Override
@@ -29,7 +29,8 @@ final class GroupExportCommand extends ClientCommand {
             if (!each.problem().isEmpty()) {
                 throw new CliException(
                         ExitCode.UNAVAILABLE,
-                        "where the group stands on " + each.topicPartition() + " is not known now: " + each.problem());
+                        "the group's offset for " + each.topicPartition() + " is currently unavailable: "
+                                + each.problem());
             }
             if (each.changedAt() != null) {
                 positions.add(new SavedPositions.Saved(

@@ -19,10 +19,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "import",
-        header = "Have a group stand where a file says.",
-        description =
-                "Sets the positions that 'millrace group export' has written, in this or another cluster. The group is"
-                        + " made where there is none. What a partition does not hold becomes its nearest offset.",
+        header = "Import a group's committed offsets from a file.",
+        description = "Sets the offsets that 'millrace group export' wrote, in the same or another cluster."
+                + " Creates the group if it does not exist. An offset that is out of range is replaced by"
+                + " the nearest valid offset.",
         footer = {
             "",
             "Examples:",
@@ -30,16 +30,16 @@ import picocli.CommandLine.Parameters;
             "  millrace group export billing | millrace group import - --group billing-test"
         })
 final class GroupImportCommand extends ListingCommand {
-    @Parameters(paramLabel = "FILE", description = "What was exported; -: standard input.")
+    @Parameters(paramLabel = "FILE", description = "File written by 'millrace group export', or - for standard input.")
     private String file = "";
 
     @Option(
             names = {"-g", "--group"},
             paramLabel = "NAME",
-            description = "For this group; default: the one that the file names.")
+            description = "Group to import into. Default: the group named in the file.")
     private @Nullable String group;
 
-    @Option(names = "--dry-run", description = "Show what would be, and change nothing.")
+    @Option(names = "--dry-run", description = "Show the result without changing anything.")
     private boolean dryRun;
 
     @Override

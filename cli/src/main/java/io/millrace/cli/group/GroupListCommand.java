@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "list",
-        header = "Show all groups.",
+        header = "List consumer groups.",
         footer = {"", "Examples:", "  millrace group list", "  millrace group list -o json | jq -r '.groups[].name'"})
 final class GroupListCommand extends ListingCommand {
     @Override
@@ -20,7 +20,7 @@ final class GroupListCommand extends ListingCommand {
         if (isForScripts()) {
             printValue(listing);
         } else if (listing.groups().isEmpty()) {
-            terminal.err().println("There are no groups yet; 'millrace consume TOPIC --group NAME' makes one.");
+            terminal.err().println("No groups found. Create one with 'millrace consume TOPIC --group NAME'.");
         } else {
             Table table = new Table("GROUP", "STATE", ">MEMBERS", ">PARTITIONS", ">PAUSED");
             for (GroupSummary group : listing.groups()) {

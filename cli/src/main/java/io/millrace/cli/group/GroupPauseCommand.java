@@ -10,9 +10,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "pause",
-        header = "Take partitions from a group's members until 'resume'.",
-        description = "Members finish what they have begun. Reading stops until 'resume', also across restarts."
-                + " A group of Kafka's clients cannot be paused.",
+        header = "Pause consumption for a group, or for some of its partitions.",
+        description = "Members finish the records that they are processing. The partitions stay paused, even"
+                + " across restarts, until you run 'millrace group resume'. Groups of Kafka clients cannot"
+                + " be paused.",
         footer = {
             "",
             "Examples:",
@@ -20,7 +21,7 @@ import picocli.CommandLine.Parameters;
             "  millrace group pause billing --topic orders --partitions 3"
         })
 final class GroupPauseCommand extends ClientCommand {
-    @Parameters(paramLabel = "GROUP", description = "Its name.")
+    @Parameters(paramLabel = "GROUP", description = "Group name.")
     private String name = "";
 
     @Mixin

@@ -15,8 +15,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "positions",
-        header = "Show what a group has committed.",
-        description = "Shows what a group has committed on each partition of a topic, and what it has yet to read.",
+        header = "Show a group's committed offsets for a topic.",
+        description = "Shows the committed offset and the lag of a group for each partition of a topic.",
         footer = {
             "",
             "Examples:",
@@ -24,10 +24,10 @@ import picocli.CommandLine.Parameters;
             "  millrace group positions billing orders -o json"
         })
 final class GroupPositionsCommand extends ListingCommand {
-    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
+    @Parameters(index = "0", paramLabel = "GROUP", description = "Group name.")
     private String group = "";
 
-    @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic's name.")
+    @Parameters(index = "1", paramLabel = "TOPIC", description = "Topic name.")
     private String topic = "";
 
     @Override

@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "reset",
-        header = "Let a group read from another place on.",
-        description = "Sets positions, also while members read: they continue from there.",
+        header = "Reset a group's offsets.",
+        description = "The group may have active members. They continue from the new offsets.",
         footer = {
             "",
             "Examples:",
@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
             "  millrace group reset billing --back 2h"
         })
 final class GroupResetCommand extends ListingCommand {
-    @Parameters(paramLabel = "GROUP", description = "Its name.")
+    @Parameters(paramLabel = "GROUP", description = "Group name.")
     private String name = "";
 
     @Mixin

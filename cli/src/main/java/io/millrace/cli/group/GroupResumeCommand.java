@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "resume",
-        header = "Let a group's members read on after 'pause'.",
+        header = "Resume consumption for a paused group.",
         footer = {
             "",
             "Examples:",
@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
             "  millrace group resume billing --topic orders --partitions 3"
         })
 final class GroupResumeCommand extends ClientCommand {
-    @Parameters(paramLabel = "GROUP", description = "Its name.")
+    @Parameters(paramLabel = "GROUP", description = "Group name.")
     private String name = "";
 
     @Mixin

@@ -8,20 +8,23 @@ import picocli.CommandLine.Option;
 
 /** Options that select partitions of a group. */
 final class GroupScopeOptions {
-    @Option(names = "--topic", paramLabel = "TOPIC", description = "Of this topic; default: all that the group reads.")
+    @Option(
+            names = "--topic",
+            paramLabel = "TOPIC",
+            description = "Apply only to this topic. Default: all topics that the group consumes.")
     private String topic = "";
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             split = ",",
-            description = "These partitions of the topic; default: all of it.")
+            description = "Apply only to these partitions of the topic. Default: all partitions.")
     private List<Integer> partitions = new ArrayList<>();
 
     /** Returns what is wrong with the options; null if they are valid. */
     @Nullable
     String problem() {
-        return topic.isEmpty() && !partitions.isEmpty() ? "--partitions needs --topic" : null;
+        return topic.isEmpty() && !partitions.isEmpty() ? "--partitions requires --topic" : null;
     }
 
     GroupScope scope() {

@@ -33,7 +33,7 @@ record PositionImport(MillraceClient client, String group) {
                 PartitionDescription found = there.get(partition);
                 plan.add(
                         found == null
-                                ? new ResetPosition(partition, "there is no such partition", -1, -1)
+                                ? new ResetPosition(partition, "the partition does not exist", -1, -1)
                                 : new ResetPosition(
                                         partition,
                                         "",

@@ -15,7 +15,7 @@ import java.util.List;
 /** The positions of a group, as a file stores them. Its JSON has the names of the components. */
 public record SavedPositions(String group, List<Saved> positions) {
     private static final JsonFactory JSON = new JsonFactory();
-    private static final String NOT_OURS = "%s does not hold positions as 'millrace group export' writes them";
+    private static final String NOT_OURS = "%s is not in the format written by 'millrace group export'";
 
     /** @param position the next offset to read */
     public record Saved(String topic, int partition, long position) {

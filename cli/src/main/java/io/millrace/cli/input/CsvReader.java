@@ -55,7 +55,7 @@ final class CsvReader extends ConvertedReader {
         Set<String> seen = new HashSet<>();
         for (String name : names) {
             if (!name.isEmpty() && !seen.add(name)) {
-                throw new UnreadableInputException(headerLine, "two columns have the name \"" + name + "\"", null);
+                throw new UnreadableInputException(headerLine, "duplicate column name \"" + name + "\"", null);
             }
         }
         return names;
@@ -80,7 +80,8 @@ final class CsvReader extends ConvertedReader {
             if (row.stream().allMatch(field -> field.trim().isEmpty())) {
                 return null; // only control characters, such as the Ctrl-Z that ends a file of DOS
             }
-            return "it has " + row.size() + " fields, and the header in line " + headerLine + " has " + columns.size();
+            return "the row has " + row.size() + " fields, but the header in line " + headerLine + " has "
+                    + columns.size();
         }
         json.writeStartObject();
         for (int at = 0; at < row.size(); at++) {
@@ -89,7 +90,7 @@ final class CsvReader extends ConvertedReader {
             if (!name.isEmpty()) {
                 json.writeStringField(name, value);
             } else if (!value.isEmpty()) {
-                return "field " + (at + 1) + " has no name in line " + headerLine + ", which is taken for the header";
+                return "field " + (at + 1) + " has no column name in the header (line " + headerLine + ")";
             }
         }
         json.writeEndObject();
@@ -110,8 +111,7 @@ final class CsvReader extends ConvertedReader {
         } catch (JacksonException e) {
             throw new UnreadableInputException(
                     line(),
-                    "it is no CSV: "
-                            + e.getOriginalMessage().lines().findFirst().orElse(""),
+                    "invalid CSV: " + e.getOriginalMessage().lines().findFirst().orElse(""),
                     e);
         }
     }

@@ -43,6 +43,6 @@ final class CsvSeparator {
                 return CANDIDATES.charAt(at);
             }
         }
-        throw new IllegalStateException("one of them is the most");
+        throw new IllegalStateException("no separator has the highest count");
     }
 }

@@ -55,7 +55,7 @@ final class GzipMembers extends InputStream {
                 fill();
                 inflater.setInput(packed, 0, limit);
             } else {
-                throw new ZipException("it needs a dictionary");
+                throw new ZipException("the compressed data requires a preset dictionary");
             }
         }
         return -1;
@@ -65,13 +65,13 @@ final class GzipMembers extends InputStream {
         try {
             return inflater.inflate(target, offset, length);
         } catch (DataFormatException e) {
-            throw new ZipException(e.getMessage() == null ? "the packed data are damaged" : e.getMessage());
+            throw new ZipException(e.getMessage() == null ? "the compressed data is corrupt" : e.getMessage());
         }
     }
 
     private void beginMember(int first) throws IOException {
         if (first != 0x1F || next() != 0x8B || next() != 8) {
-            throw new ZipException("what follows is not packed with gzip");
+            throw new ZipException("the remaining data is not in gzip format");
         }
         int flags = next();
         skip(6);
@@ -91,7 +91,7 @@ final class GzipMembers extends InputStream {
 
     private void endMember() throws IOException {
         if (next32() != checksum.getValue() || next32() != (inflater.getBytesWritten() & 0xFFFF_FFFFL)) {
-            throw new ZipException("the checksum is wrong");
+            throw new ZipException("checksum mismatch");
         }
         while (hasMore()) {
             int next = next();
@@ -131,7 +131,7 @@ final class GzipMembers extends InputStream {
     private void fill() throws IOException {
         position = limit;
         if (!hasMore()) {
-            throw new EOFException("the packed data are cut off");
+            throw new EOFException("the compressed data is truncated");
         }
     }
 

@@ -46,7 +46,7 @@ public final class InputFile implements AutoCloseable {
     /** @param encoding of text without a byte order mark; null: it is detected */
     public static InputFile open(Path path, @Nullable Charset encoding) throws IOException {
         if (Files.isDirectory(path)) {
-            throw new UnreadableInputException("it is a directory; name the files in it");
+            throw new UnreadableInputException("is a directory; specify the files in it instead");
         }
         long size = Files.isRegularFile(path) ? Files.size(path) : -1;
         InputStream raw = Files.newInputStream(path);

@@ -86,21 +86,20 @@ public record InputOpener(
             }
             case VALUES ->
                 new Opened(
-                        new JsonValueReader(file.content(), false, maxBytes),
-                        parser,
-                        found(file, "JSON over several lines"));
+                        new JsonValueReader(file.content(), false, maxBytes), parser, found(file, "multi-line JSON"));
             case ARRAY ->
                 new Opened(
                         new JsonValueReader(file.content(), true, maxBytes),
                         parser,
-                        found(file, "a JSON array, each element a record"));
+                        found(file, "a JSON array with one record per element"));
         };
     }
 
     private Opened csv(InputFile file, boolean isKeyedByFirstColumn) throws IOException {
         char separator = format == InputFormat.TSV ? '\t' : file.content().examine(CsvSeparator::of);
         CsvReader reader = new CsvReader(file.checkedText(), separator, maxBytes);
-        String found = "CSV with the columns " + String.join(", ", reader.columns()) + "; each row is a JSON object";
+        String found =
+                "CSV with the columns " + String.join(", ", reader.columns()) + "; each row becomes a JSON object";
         if (!isKeyedByFirstColumn || reader.columns().isEmpty()) {
             return new Opened(reader, parser, found(file, found));
         }
@@ -135,7 +134,7 @@ public record InputOpener(
     }
 
     private static String words(char lineEnd) {
-        return lineEnd == '\r' ? "lines that end with a carriage return alone" : "";
+        return lineEnd == '\r' ? "lines that end with a carriage return only" : "";
     }
 
     /** Describes the detected format. Compression alone is not mentioned, since it changes no record. */

@@ -18,11 +18,11 @@ final class JsonErrors {
 
     static String reason(JacksonException error) {
         if (error instanceof JsonEOFException) {
-            return "it ends in the middle of a value";
+            return "unexpected end of input inside a value";
         }
         String message = error.getOriginalMessage().lines().findFirst().orElse("");
         return message.startsWith("Invalid UTF-8")
-                ? message + "; --encoding names another encoding, such as windows-1252"
+                ? message + "; use --encoding to specify another encoding, such as windows-1252"
                 : message;
     }
 

@@ -39,7 +39,7 @@ final class JsonValueReader extends ConvertedReader {
                 if (json.nextToken() != null) {
                     throw new UnreadableInputException(
                             line(),
-                            "more follows the array; arrays that stand in a line each need --format ndjson",
+                            "unexpected data after the array; for one array per line, use --format ndjson",
                             null);
                 }
                 return false;
@@ -50,7 +50,7 @@ final class JsonValueReader extends ConvertedReader {
             take(line(), this::copy);
             return true;
         } catch (JacksonException e) {
-            throw new UnreadableInputException(line(), "it is no JSON: " + JsonErrors.reason(e), e);
+            throw new UnreadableInputException(line(), "invalid JSON: " + JsonErrors.reason(e), e);
         }
     }
 

@@ -184,7 +184,7 @@ public final class LineReader implements RecordReader {
     }
 
     static String tooLong(int maxBytes) {
-        return "it is longer than " + Figures.count(maxBytes) + " bytes (--max-line-bytes)";
+        return "the record is longer than " + Figures.count(maxBytes) + " bytes (--max-line-bytes)";
     }
 
     @Override

@@ -29,7 +29,7 @@ public final class LinesParser implements RecordParser {
         }
         int at = find(separator, buffer, start, end);
         if (at < 0) {
-            throw new BadLineException("there is no key separator \"" + separatorText + "\" in it");
+            throw new BadLineException("the line does not contain the key separator \"" + separatorText + "\"");
         }
         return template.record(
                 null, Arrays.copyOfRange(buffer, start, at), Arrays.copyOfRange(buffer, at + separator.length, end));

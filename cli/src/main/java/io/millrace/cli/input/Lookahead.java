@@ -44,7 +44,7 @@ public final class Lookahead extends InputStream {
                 return result;
             }
             if (isAll) {
-                throw new IllegalStateException("an examination without a result");
+                throw new IllegalStateException("format detection returned no result");
             }
             more();
         }

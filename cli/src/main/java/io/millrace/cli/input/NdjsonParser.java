@@ -51,7 +51,7 @@ public final class NdjsonParser implements RecordParser {
         }
         if (!pointer.startsWith("/")) {
             throw new IllegalArgumentException(
-                    "a JSON pointer begins with a slash, as in /origin or /user/id: \"" + pointer + "\"");
+                    "a JSON pointer must start with a slash, as in /origin or /user/id: \"" + pointer + "\"");
         }
         return JsonPointer.compile(pointer);
     }
@@ -62,22 +62,20 @@ public final class NdjsonParser implements RecordParser {
         time = null;
         try (JsonParser json = JSON.createParser(buffer, start, length)) {
             if (json.nextToken() == null) {
-                throw new BadLineException("there is no JSON value in it");
+                throw new BadLineException("the line contains no JSON value");
             }
             visit(json, keyPointer, timePointer);
             if (json.nextToken() != null) {
-                throw new BadLineException("there is more than one JSON value in it");
+                throw new BadLineException("the line contains more than one JSON value");
             }
         } catch (JacksonException e) {
             long column = e.getLocation() == null ? -1 : e.getLocation().getByteOffset() - start;
             throw new BadLineException(
-                    "it is no JSON: "
-                            + JsonErrors.reason(e)
-                            + (column >= 0 ? " (at byte " + column + ")" : "")
-                            + (column == 0 ? "; for plain text there is --format lines, for CSV --format csv" : ""),
+                    "invalid JSON: " + JsonErrors.reason(e) + (column >= 0 ? " (at byte " + column + ")" : "")
+                            + (column == 0 ? "; use --format lines for plain text, or --format csv for CSV" : ""),
                     e);
         } catch (IOException e) {
-            throw new BadLineException("it is no JSON: " + e.getMessage(), e);
+            throw new BadLineException("invalid JSON: " + e.getMessage(), e);
         }
         byte[] value = Arrays.copyOfRange(buffer, start, start + length);
         byte @Nullable [] keyBytes = keyPointer == null ? null : utf8(found(key, keyPointer, value));
@@ -94,7 +92,7 @@ public final class NdjsonParser implements RecordParser {
         for (int at = 0; at < key.length(); at++) {
             if (Character.isSurrogate(key.charAt(at))) {
                 if (!StandardCharsets.UTF_8.newEncoder().canEncode(key)) {
-                    throw new BadLineException("the key is no valid text: it has half of a surrogate pair");
+                    throw new BadLineException("the key is not valid Unicode: it contains an unpaired surrogate");
                 }
                 break;
             }
@@ -109,9 +107,9 @@ public final class NdjsonParser implements RecordParser {
         try (JsonParser json = JSON.createParser(value)) {
             String fields = JsonErrors.fieldsNear(pointer, json);
             throw new BadLineException(
-                    "there is nothing at " + pointer + (fields.isEmpty() ? "" : "; the record has " + fields));
+                    "no value found at " + pointer + (fields.isEmpty() ? "" : "; the record has " + fields));
         } catch (IOException e) {
-            throw new BadLineException("there is nothing at " + pointer, e);
+            throw new BadLineException("no value found at " + pointer, e);
         }
     }
 
@@ -155,7 +153,7 @@ public final class NdjsonParser implements RecordParser {
             throw new BadLineException("the value at " + pointer + " is null");
         }
         if (!token.isScalarValue()) {
-            throw new BadLineException("the value at " + pointer + " must be a text, number or truth value, not an "
+            throw new BadLineException("the value at " + pointer + " must be a string, number or boolean, not an "
                     + (token == JsonToken.START_OBJECT ? "object" : "array"));
         }
         return json.getText();

@@ -41,7 +41,7 @@ enum Packing {
                 return isOpen ? null : each;
             }
         }
-        throw new IllegalStateException("NONE fits everything");
+        throw new IllegalStateException("no compression format matched");
     }
 
     private boolean begins(byte[] head, int length) {
@@ -76,8 +76,9 @@ enum Packing {
             case GZIP -> new GzipMembers(in);
             case ZSTD -> new ZstdInputStream(in);
             default ->
-                throw new UnreadableInputException("it is packed with " + word + ". Unpack it on the way, as in: "
-                        + command + " FILE | millrace produce TOPIC");
+                throw new UnreadableInputException(
+                        word + " files are not supported. Extract the data in a pipeline, for example: " + command
+                                + " FILE | millrace produce TOPIC");
         };
     }
 }

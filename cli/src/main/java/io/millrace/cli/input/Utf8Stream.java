@@ -71,9 +71,9 @@ final class Utf8Stream extends InputStream {
     }
 
     private String problem() {
-        return "it is no " + charset.name()
+        return "the input is not valid " + charset.name()
                 + (charset.equals(StandardCharsets.UTF_8)
-                        ? "; --encoding names another encoding, such as windows-1252"
+                        ? "; use --encoding to specify another encoding, such as windows-1252"
                         : "");
     }
 

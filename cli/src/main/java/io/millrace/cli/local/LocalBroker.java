@@ -102,7 +102,7 @@ final class LocalBroker {
         Process started;
         synchronized (this) {
             if (isStopping) {
-                throw new IOException("the cluster is ending");
+                throw new IOException("the cluster is shutting down");
             }
             started = builder.start();
             process = started;
@@ -118,9 +118,9 @@ final class LocalBroker {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
                 lines.accept(line);
             }
-            lines.accept("ended with exit code " + from.waitFor());
+            lines.accept("exited with code " + from.waitFor());
         } catch (IOException e) {
-            lines.accept("its output cannot be read: " + e);
+            lines.accept("cannot read the broker's output: " + e);
         } catch (UncheckedIOException e) {
             // The reader of our output has closed it.
         } catch (InterruptedException e) {

@@ -5,10 +5,9 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "namespace",
-        header = "Manage namespaces: the virtual hosts of AMQP.",
-        description =
-                "Each namespace has its own topics, groups, queues, exchanges and rules. Other commands select one with"
-                        + " --namespace.",
+        header = "Manage namespaces (virtual hosts in AMQP).",
+        description = "Each namespace has its own topics, groups, queues, exchanges and ACL rules. Use"
+                + " --namespace to select one in other commands.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {NamespaceCreateCommand.class, NamespaceListCommand.class, NamespaceDeleteCommand.class},
         footer = {
@@ -20,6 +19,6 @@ import picocli.CommandLine.Command;
         })
 public final class NamespaceCommand extends CommandGroup {
     public NamespaceCommand() {
-        super("'create', 'list' or 'delete' must follow");
+        super("missing subcommand: expected create, list or delete");
     }
 }

@@ -8,11 +8,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete",
-        header = "Delete a namespace with its exchanges and rules.",
-        description = "It must have no topics, groups or users.",
+        header = "Delete a namespace with its exchanges and ACL rules.",
+        description = "The namespace must not contain any topics, groups or users.",
         footer = {"", "Examples:", "  millrace namespace delete acme"})
 final class NamespaceDeleteCommand extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "The namespace.")
+    @Parameters(paramLabel = "NAME", description = "Namespace name.")
     private String name = "";
 
     @Override

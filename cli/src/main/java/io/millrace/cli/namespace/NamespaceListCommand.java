@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "list",
-        header = "Show the namespaces that you may use.",
+        header = "List the namespaces that you can access.",
         footer = {"", "Examples:", "  millrace namespace list", "  millrace namespace list -o json"})
 final class NamespaceListCommand extends ListingCommand {
     @Override

@@ -22,7 +22,8 @@ public final class Table {
 
     public Table row(Object... cells) {
         if (cells.length != heads.size()) {
-            throw new IllegalArgumentException(cells.length + " cells for " + heads.size() + " columns");
+            throw new IllegalArgumentException(
+                    "the row has " + cells.length + " cells, but the table has " + heads.size() + " columns");
         }
         List<String> row = new ArrayList<>();
         for (Object cell : cells) {

@@ -13,9 +13,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "browse",
-        header = "Look at messages that were returned to a work queue, and why.",
-        description = "Shows messages that wait for their next try, or with --dead those that were given up, or have"
-                + " expired. Changes nothing.",
+        header = "List a queue's failed messages, with the reason for each failure.",
+        description = "Lists the messages that are waiting for a retry or, with --dead, the dead and expired"
+                + " messages. Does not change the queue.",
         footer = {
             "",
             "Examples:",
@@ -23,10 +23,10 @@ import picocli.CommandLine.Parameters;
             "  millrace queue browse emails --dead --max 1000 -o json"
         })
 final class QueueBrowseCommand extends ListingCommand {
-    @Parameters(paramLabel = "QUEUE", description = "Its name.")
+    @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String name = "";
 
-    @Option(names = "--dead", description = "Those that were given up, or have expired.")
+    @Option(names = "--dead", description = "List dead and expired messages instead.")
     private boolean dead;
 
     @Option(

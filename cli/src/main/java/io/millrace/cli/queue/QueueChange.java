@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 
 /** A command that changes a work queue or its messages, and prints in one sentence what it did. */
 abstract class QueueChange extends ClientCommand {
-    @Parameters(index = "0", paramLabel = "QUEUE", description = "Its name.")
+    @Parameters(index = "0", paramLabel = "QUEUE", description = "Queue name.")
     protected String name = "";
 
     /** Makes the change, and returns the rest of the sentence that begins with the queue's name. */

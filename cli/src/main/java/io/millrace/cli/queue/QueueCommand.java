@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "queue",
-        header = "Make work queues on topics, see what lies in them, and bring messages back.",
+        header = "Manage work queues and their messages.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             QueueCreateCommand.class,
@@ -32,11 +32,11 @@ import picocli.CommandLine.Command;
             "  millrace queue redrive emails --reason timeout",
             "  millrace queue rewind emails --back 1h",
             "",
-            "'millrace work' works on one."
+            "Use 'millrace work' to process the messages of a queue."
         })
 public final class QueueCommand extends CommandGroup {
     public QueueCommand() {
-        super(
-                "'create', 'list', 'describe', 'explain', 'browse', 'redrive', 'rewind', 'purge', 'park', 'unpark', 'postpone', 'pause', 'resume' or 'delete' must follow");
+        super("missing subcommand: expected create, list, describe, explain, browse, redrive, rewind,"
+                + " purge, park, unpark, postpone, pause, resume or delete");
     }
 }

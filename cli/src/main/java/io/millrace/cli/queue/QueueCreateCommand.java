@@ -15,10 +15,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "create",
-        header = "Make a work queue on a topic.",
-        description =
-                "What is published to the topic is then also work: each message goes to one worker, until one says"
-                        + " that it is done.",
+        header = "Create a work queue on a topic.",
+        description = "Every record published to the topic becomes a message in the queue. A message is"
+                + " delivered to one worker at a time until a worker acknowledges it.",
         footer = {
             "",
             "Examples:",
@@ -28,19 +27,22 @@ import picocli.CommandLine.Parameters;
             "  millrace queue create prices --topic ticks --ttl 60 --discard"
         })
 final class QueueCreateCommand extends ClientCommand {
-    @Parameters(paramLabel = "QUEUE", description = "Its name: letters, digits, '.', '_' and '-'.")
+    @Parameters(paramLabel = "QUEUE", description = "Queue name: letters, digits, '.', '_' and '-'.")
     private String name = "";
 
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "TOPIC",
-            description = "Where its messages are published. With --create-topic the default is the name of the queue.")
+            description = "Topic that the queue reads from. With --create-topic, the default is the queue name.")
     private String topic = "";
 
-    @Option(names = "--create-topic", description = "Create the topic too, with one partition, in the same step.")
+    @Option(names = "--create-topic", description = "Also create the topic, with one partition, in the same operation.")
     private boolean createsTopic;
 
-    @Option(names = "--from-start", description = "Begin with what is in the topic already; else with what comes.")
+    @Option(
+            names = "--from-start",
+            description = "Include the records that are already in the topic. By default, the queue receives only"
+                    + " new records.")
     private boolean fromStart;
 
     @Option(
@@ -48,15 +50,16 @@ final class QueueCreateCommand extends ClientCommand {
             paramLabel = "TIME",
             converter = Quantities.Seconds.class,
             defaultValue = "60",
-            description = "How long a worker that falls silent keeps a message, such as 60 (seconds) or 5m."
-                    + " Default: ${DEFAULT-VALUE}.")
+            description = "Time after which a message held by an unresponsive worker is redelivered, such as 60"
+                    + " (seconds) or 5m. Default: ${DEFAULT-VALUE}.")
     private Duration lease = Duration.ofMinutes(1);
 
     @Option(
             names = "--max-failures",
             paramLabel = "N",
             defaultValue = "20",
-            description = "A message that has failed so often is dead; 0: never. Default: ${DEFAULT-VALUE}.")
+            description = "Number of failed attempts after which a message is marked as dead; 0 means no limit."
+                    + " Default: ${DEFAULT-VALUE}.")
     private int maxFailures;
 
     @Option(
@@ -64,64 +67,65 @@ final class QueueCreateCommand extends ClientCommand {
             paramLabel = "TIME",
             converter = Quantities.Seconds.class,
             defaultValue = "1",
-            description = "Before the first retry; it doubles, up to a minute. Default: ${DEFAULT-VALUE}.")
+            description = "Delay before the first retry. It doubles with each retry, up to one minute. Default:"
+                    + " ${DEFAULT-VALUE}.")
     private Duration retryDelay = Duration.ofSeconds(1);
 
     @Option(
             names = "--look-ahead",
             paramLabel = "N",
             defaultValue = "1000",
-            description =
-                    "Number of waiting messages of a partition that are known ahead: a message of a higher priority"
-                            + " overtakes no more. Default: ${DEFAULT-VALUE}.")
+            description = "Number of waiting messages per partition that are sorted by priority. A high-priority"
+                    + " message can overtake at most this number of messages. Default: ${DEFAULT-VALUE}.")
     private int lookAhead;
 
     @Option(
             names = "--ttl",
             paramLabel = "TIME",
             converter = Quantities.Seconds.class,
-            description = "Messages that are not done this long after they were published expire. Default: never.")
+            description = "Time to live: messages expire if they are not acknowledged within this time after"
+                    + " publication. Default: no expiry.")
     private Duration ttl = Duration.ZERO;
 
     @Option(
             names = "--max-messages",
             paramLabel = "N",
-            description =
-                    "Maximum number of waiting messages of a partition: the least urgent and oldest go first. Default:"
-                            + " no limit.")
+            description = "Maximum number of waiting messages per partition. The oldest messages with the lowest"
+                    + " priority are removed first. Default: no limit.")
     private long maxMessages;
 
     @Option(
             names = "--max-bytes",
             paramLabel = "SIZE",
             converter = Quantities.Bytes.class,
-            description = "The same in bytes. Default: no limit.")
+            description = "Maximum total size of the waiting messages per partition. Default: no limit.")
     private long maxBytes;
 
     @Option(
             names = "--discard",
-            description = "What is beyond these limits is gone; else it lies aside with the dead messages.")
+            description = "Discard expired and excess messages instead of keeping them as dead messages.")
     private boolean isDiscarding;
 
     @Option(
             names = "--dead-letters",
             paramLabel = "TOPIC",
-            description = "Copy dead messages to this topic; else they lie aside in the queue.")
+            description = "Copy dead messages to this dead-letter topic. By default, they are kept in the queue.")
     private String deadLetters = "";
 
-    @Option(names = "--unordered", description = "Messages of one key may be worked on at the same time.")
+    @Option(names = "--unordered", description = "Allow messages with the same key to be processed concurrently.")
     private boolean isUnordered;
 
     @Override
     protected void check() {
         if (topic.isEmpty() && !createsTopic) {
-            throw usage("--topic or --create-topic must follow");
+            throw usage("specify --topic or --create-topic");
         }
         if (ttl.isNegative() || maxMessages < 0 || maxBytes < 0) {
-            throw usage("--ttl, --max-messages and --max-bytes are not negative");
+            throw usage("--ttl, --max-messages and --max-bytes must not be negative");
         }
         if (lease.toSeconds() < 1 || maxFailures < 0 || retryDelay.isNegative() || lookAhead < 1) {
-            throw usage("--lease and --look-ahead are 1 or more, --max-failures and --retry-delay are not negative");
+            throw usage("--lease and --look-ahead must be 1 or more; --max-failures and --retry-delay must not"
+                    + " be negative");
         }
     }
 
@@ -146,9 +150,9 @@ final class QueueCreateCommand extends ClientCommand {
         terminal.out().println("created queue " + queue.name() + " on topic " + queue.topic());
         if (before > 0) {
             terminal.err()
-                    .println("millrace: it begins with what is published from now on; "
-                            + Figures.count(before, "record") + " of the topic " + (before == 1 ? "is" : "are")
-                            + " left out, which --from-start includes");
+                    .println("millrace: the queue receives only new records; " + Figures.count(before, "record")
+                            + " already in the topic " + (before == 1 ? "is" : "are")
+                            + " skipped (use --from-start to include existing records)");
         }
         return ExitCode.OK;
     }

@@ -9,9 +9,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete",
-        header = "Delete a work queue. The messages stay in its topic.",
-        description =
-                "What was done and what was not is forgotten. A queue with dead messages is deleted by force only.",
+        header = "Delete a work queue. Its messages remain in the topic.",
+        description = "The queue's delivery state is deleted. A queue with dead messages can be deleted only"
+                + " with --force.",
         footer = {
             "",
             "Examples:",
@@ -20,15 +20,15 @@ import picocli.CommandLine.Parameters;
             "  millrace queue delete invoices --delete-topic"
         })
 final class QueueDeleteCommand extends ClientCommand {
-    @Parameters(paramLabel = "QUEUE", description = "Its name.")
+    @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String name = "";
 
-    @Option(names = "--force", description = "Also with dead messages.")
+    @Option(names = "--force", description = "Delete the queue even if it has dead messages.")
     private boolean force;
 
     @Option(
             names = "--delete-topic",
-            description = "Delete its topic too, with all messages. The topic must have no other queues.")
+            description = "Also delete the topic and all its messages. The topic must have no other queues.")
     private boolean deletesTopic;
 
     @Override

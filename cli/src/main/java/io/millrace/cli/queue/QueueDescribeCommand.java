@@ -12,10 +12,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
-        header = "Show how much a work queue has to do, and what it has given up.",
+        header = "Show a queue's pending, dead and acknowledged message counts.",
         footer = {"", "Examples:", "  millrace queue describe emails", "  millrace queue describe emails -o json"})
 final class QueueDescribeCommand extends ListingCommand {
-    @Parameters(paramLabel = "QUEUE", description = "Its name.")
+    @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String name = "";
 
     @Override

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "explain",
-        header = "Say of each partition of a work queue why nothing is delivered.",
+        header = "Explain, for each partition, why a queue is not delivering messages.",
         footer = {
             "",
             "Examples:",
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
             "  millrace queue explain emails -o json | jq -r '.[].kind'"
         })
 final class QueueExplainCommand extends ListingCommand {
-    @Parameters(paramLabel = "QUEUE", description = "Its name.")
+    @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String name = "";
 
     @Override

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "list",
-        header = "Show all work queues.",
+        header = "List work queues.",
         footer = {"", "Examples:", "  millrace queue list", "  millrace queue list -o json | jq -r '.[].name'"})
 final class QueueListCommand extends ListingCommand {
     @Override
@@ -19,7 +19,7 @@ final class QueueListCommand extends ListingCommand {
         if (isForScripts()) {
             printValue(queues);
         } else if (queues.isEmpty()) {
-            terminal.err().println("There are no queues yet; 'millrace queue create NAME --topic TOPIC' makes one.");
+            terminal.err().println("No queues found. Create one with 'millrace queue create NAME --topic TOPIC'.");
         } else {
             Table table = new Table("QUEUE", "TOPIC", "STATE", ">LEASE", ">MAX FAILURES");
             for (QueueSummary queue : queues) {

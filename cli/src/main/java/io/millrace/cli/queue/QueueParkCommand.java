@@ -8,18 +8,19 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "park",
-        header = "Hold back the messages of one key of a work queue until 'unpark'.",
-        description = "Other keys continue. A worker that has a message of the key may finish it.",
+        header = "Suspend delivery of the messages with a given key.",
+        description = "Delivery is suspended until you run 'millrace queue unpark'. Other keys are not"
+                + " affected. A worker that is already processing a message with this key can finish it.",
         footer = {"", "Example:", "  millrace queue park emails --key customer-17 --reason 'asked us to wait'"})
 final class QueueParkCommand extends QueueChange {
     @Option(
             names = {"-k", "--key"},
             paramLabel = "KEY",
             required = true,
-            description = "The key of the messages.")
+            description = "Message key.")
     private String key = "";
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Shown by 'queue describe'.")
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Reason to show in 'millrace queue describe'.")
     private String reason = "";
 
     @Override

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "pause",
-        header = "Hand out nothing of a work queue until 'resume'.",
+        header = "Pause delivery from a queue.",
         footer = {"", "Example:", "  millrace queue pause emails"})
 final class QueuePauseCommand extends QueueChange {
     @Override

@@ -11,8 +11,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "postpone",
-        header = "Change when a message that was published for later goes out, or have it never do so.",
-        description = "Works until a worker has received it. 'millrace queue browse' shows partition and offset.",
+        header = "Reschedule or cancel a delayed message.",
+        description = "This is possible until the message is delivered to a worker. Use 'millrace queue"
+                + " browse' to find its partition and offset.",
         footer = {
             "",
             "Examples:",
@@ -20,26 +21,26 @@ import picocli.CommandLine.Parameters;
             "  millrace queue postpone emails 3 1234 --cancel"
         })
 final class QueuePostponeCommand extends QueueChange {
-    @Parameters(index = "1", paramLabel = "PARTITION", description = "Where the message lies.")
+    @Parameters(index = "1", paramLabel = "PARTITION", description = "Partition of the message.")
     private int partition;
 
-    @Parameters(index = "2", paramLabel = "OFFSET", description = "Its number there.")
+    @Parameters(index = "2", paramLabel = "OFFSET", description = "Offset of the message.")
     private long offset;
 
     @Option(
             names = "--to",
             paramLabel = "TIME",
             converter = Quantities.Span.class,
-            description = "So long from now: 90s, 15m, 1h30m, 3d.")
+            description = "New delay, measured from now, such as 90s, 15m, 1h30m or 3d.")
     private @Nullable Duration to;
 
-    @Option(names = "--cancel", description = "It does not go out at all. The topic keeps it.")
+    @Option(names = "--cancel", description = "Cancel the delivery. The record remains in the topic.")
     private boolean isCancelled;
 
     @Override
     protected void check() {
         if ((to == null) != isCancelled) {
-            throw usage("give either --to TIME or --cancel");
+            throw usage("specify either --to TIME or --cancel");
         }
     }
 

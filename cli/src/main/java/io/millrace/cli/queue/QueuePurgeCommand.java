@@ -10,10 +10,10 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "purge",
-        header = "Give up what waits in a work queue, or what is dead.",
-        description =
-                "The messages stay in the topic. What workers have they may finish. 'millrace queue rewind' brings"
-                        + " back what waited, but not what was dead.",
+        header = "Discard a queue's waiting or dead messages.",
+        description = "The records remain in the topic, and workers can finish the messages that they are"
+                + " processing. 'millrace queue rewind' can restore purged waiting messages, but not"
+                + " purged dead messages.",
         footer = {
             "",
             "Examples:",
@@ -24,29 +24,30 @@ import picocli.CommandLine.Option;
 final class QueuePurgeCommand extends QueueChange {
     @Option(
             names = "--before",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             defaultValue = "end",
-            description = "Only what lies before it: end, offset:N or time:T. Default: ${DEFAULT-VALUE}.")
+            description = "Purge only messages before this position: end, offset:N or time:T. Default:"
+                    + " ${DEFAULT-VALUE}.")
     private String before = "end";
 
     @Mixin
     private ZoneOption zone = new ZoneOption();
 
-    @Option(names = "--dead", description = "What is dead or has expired, instead of what waits.")
+    @Option(names = "--dead", description = "Purge dead and expired messages instead of waiting messages.")
     private boolean dead;
 
     @Option(
             names = "--reason",
             paramLabel = "TEXT",
-            description = "With --dead, only those whose reason holds this text.")
+            description = "With --dead, purge only messages whose failure reason contains this text.")
     private String reason = "";
 
-    @Option(names = "--dry-run", description = "Say how many messages it would be, and change nothing.")
+    @Option(names = "--dry-run", description = "Show the number of affected messages without changing anything.")
     private boolean dryRun;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Needed to give up anything.")
+            description = "Confirm the purge.")
     private boolean yes;
 
     private StartAt place = StartAt.end();
@@ -59,13 +60,13 @@ final class QueuePurgeCommand extends QueueChange {
             throw usage("--before: " + e.getMessage());
         }
         if (!dead && !reason.isEmpty()) {
-            throw usage("--reason needs --dead: what waits has none");
+            throw usage("--reason requires --dead");
         }
         if (dead && !before.equals("end")) {
-            throw usage("--before is about what waits, and does not go with --dead");
+            throw usage("--before cannot be used with --dead");
         }
         if (dryRun == yes) {
-            throw usage("give --yes to give the messages up, or --dry-run to look how many they are");
+            throw usage("specify either --yes to purge the messages or --dry-run to count them");
         }
     }
 

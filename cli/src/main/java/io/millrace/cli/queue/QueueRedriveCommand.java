@@ -11,8 +11,9 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "redrive",
-        header = "Have dead messages of a work queue tried again.",
-        description = "They go out from where they stand in the topic; nothing is published again.",
+        header = "Retry a queue's dead messages.",
+        description =
+                "The messages are redelivered from their original offsets in the topic. They are not" + " republished.",
         footer = {
             "",
             "Examples:",
@@ -21,7 +22,10 @@ import picocli.CommandLine.Option;
             "  millrace queue redrive emails --rate 50"
         })
 final class QueueRedriveCommand extends QueueChange {
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Only those whose reason holds this text.")
+    @Option(
+            names = "--reason",
+            paramLabel = "TEXT",
+            description = "Retry only messages whose failure reason contains this text.")
     private String reason = "";
 
     @Option(
@@ -33,13 +37,16 @@ final class QueueRedriveCommand extends QueueChange {
     @Option(
             names = "--rate",
             paramLabel = "N",
-            description = "Maximum number a second, so that workers are not overloaded. Default: all at once.")
+            description =
+                    "Maximum number of messages per second, to avoid overloading the workers. Default: unlimited.")
     private long rate;
 
-    @Option(names = "--keep-failures", description = "Keep their failure counts; otherwise they restart at 0.")
+    @Option(
+            names = "--keep-failures",
+            description = "Keep the messages' failure counts. By default, they are reset to 0.")
     private boolean keepFailures;
 
-    @Option(names = "--dry-run", description = "Say how many would go, and change nothing.")
+    @Option(names = "--dry-run", description = "Show the number of affected messages without changing anything.")
     private boolean dryRun;
 
     @Override

@@ -59,7 +59,7 @@ public record QueueRest(Supplier<List<QueueReason>> partitions, Duration longest
             case "queue_paused" ->
                 throw new CliException(
                         ExitCode.UNAVAILABLE,
-                        "the queue is paused, and has messages; 'millrace queue resume' ends that");
+                        "the queue has messages but is paused; resume it with 'millrace queue resume'");
             default -> false;
         };
     }

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "resume",
-        header = "Hand out messages of a paused work queue again.",
+        header = "Resume delivery from a paused queue.",
         footer = {"", "Example:", "  millrace queue resume emails"})
 final class QueueResumeCommand extends QueueChange {
     @Override

@@ -15,10 +15,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "rewind",
-        header = "Have messages of a work queue done again from a place on.",
-        description =
-                "Also while workers work. What they have, what waits and what is dead stays as it is. '--to end' ends"
-                        + " a rewind that is under way.",
+        header = "Replay a queue from an offset or a time.",
+        description = "Workers can keep running. Messages that are in progress, waiting or dead are not"
+                + " affected. Use '--to end' to cancel a rewind that is in progress.",
         footer = {
             "",
             "Examples:",
@@ -26,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "  millrace queue rewind emails --to time:2026-01-31T12:00Z"
         })
 final class QueueRewindCommand extends ListingCommand {
-    @Parameters(paramLabel = "QUEUE", description = "Its name.")
+    @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String name = "";
 
     @Mixin

@@ -8,14 +8,14 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "unpark",
-        header = "Hand out the messages of a parked key of a work queue again.",
+        header = "Resume delivery of the messages with a parked key.",
         footer = {"", "Example:", "  millrace queue unpark emails --key customer-17"})
 final class QueueUnparkCommand extends QueueChange {
     @Option(
             names = {"-k", "--key"},
             paramLabel = "KEY",
             required = true,
-            description = "The key of the messages.")
+            description = "Message key.")
     private String key = "";
 
     @Override

@@ -28,15 +28,16 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "consume",
-        header = "Print records.",
-        description = "Prints records, a line each. Stops at the end that was there when it began, unless --follow.",
+        header = "Read records from a topic and print them.",
+        description = "Prints one record per line. Without --follow, stops at the end offsets taken when the"
+                + " command started.",
         footer = {
             "",
-            "Records of one partition come in the order of their offsets; partitions are mixed.",
-            "With --group the group's positions decide where it begins, and what was printed is committed.",
-            "--format json: a value that is a JSON object or array is set in as it is, other text is a string,",
-            "bytes that are no UTF-8 stand under valueBase64.",
-            "On a terminal control characters are escaped; a file or pipe gets the bytes as they are.",
+            "Records are printed in offset order within a partition. Partitions are interleaved.",
+            "With --group, reading starts at the group's committed offsets, and printed records are" + " committed.",
+            "With --format json, a value that is a JSON object or array is embedded unchanged, other"
+                    + " text becomes a string, and data that is not UTF-8 is written to valueBase64.",
+            "Control characters are escaped on a terminal. Output to a file or pipe is not modified.",
             "",
             "Examples:",
             "  millrace consume flights --max 10",
@@ -57,23 +58,23 @@ public final class ConsumeCommand extends ClientCommand {
         }
     }
 
-    @Parameters(paramLabel = "TOPIC", arity = "0..1", description = "What to read.")
+    @Parameters(paramLabel = "TOPIC", arity = "0..1", description = "Topic to read.")
     private String topic = "";
 
     @Option(
             names = "--queue",
             paramLabel = "NAME",
-            description =
-                    "Instead of TOPIC: the topic of this queue, with finished messages too. Its workers lose nothing.")
+            description = "Read this queue's topic instead of TOPIC, including acknowledged messages. The queue's"
+                    + " workers are not affected.")
     private @Nullable String queue;
 
     @Option(
             names = "--from",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             defaultValue = "start",
-            description = "start, end, offset:N (with --partition), or time:T: the first record at or after T, such as"
-                    + " time:2001-01-08T00:00Z, time:-1h or time:yesterday. For a group: where it begins as long as it has"
-                    + " no position. Default: ${DEFAULT-VALUE}.")
+            description = "Start position: start, end, offset:N (with --partition), or time:T for the first record"
+                    + " at or after T, such as time:2001-01-08T00:00Z, time:-1h or time:yesterday. With"
+                    + " --group, applies only if the group has no committed offset. Default: ${DEFAULT-VALUE}.")
     private String from = "start";
 
     @Mixin
@@ -83,13 +84,14 @@ public final class ConsumeCommand extends ClientCommand {
             names = {"-p", "--partition"},
             paramLabel = "N",
             split = ",",
-            description = "Only these partitions, with commas between them. Default: all.")
+            description = "Comma-separated list of partitions. Default: all partitions.")
     private List<Integer> partitions = new ArrayList<>();
 
     @Option(
             names = {"-g", "--group"},
             paramLabel = "NAME",
-            description = "Read for this group: continue at its position, take its partitions over, commit.")
+            description = "Consume as this group: take over its partitions, resume from its committed offsets, and"
+                    + " commit.")
     private @Nullable String group;
 
     @Option(
@@ -102,22 +104,22 @@ public final class ConsumeCommand extends ClientCommand {
             names = {"-f", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "value",
-            description = "${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+            description = "Output format: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private Format format = Format.VALUE;
 
     @Option(
             names = "--key-separator",
             paramLabel = "TEXT",
             defaultValue = "\t",
-            description = "With --format key-value: what stands between the two. Default: a tab.")
+            description = "Separator between key and value for --format key-value. Default: a tab.")
     private String keySeparator = "\t";
 
-    @Option(names = "--follow", description = "Wait for more at the end, until Ctrl-C.")
+    @Option(names = "--follow", description = "Keep waiting for new records until Ctrl-C is pressed.")
     private boolean follow;
 
     @Option(
             names = {"-q", "--quiet"},
-            description = "No summary; errors alone.")
+            description = "Do not print the summary. Errors are still printed.")
     private boolean quiet;
 
     private StartAt start = StartAt.start();
@@ -126,7 +128,9 @@ public final class ConsumeCommand extends ClientCommand {
     protected void check() {
         if (topic.isEmpty() == (queue == null)) {
             throw usage(
-                    queue == null ? "Missing required parameter: 'TOPIC'" : "Give either TOPIC or --queue, not both");
+                    queue == null
+                            ? "Missing required parameter: 'TOPIC'"
+                            : "specify either TOPIC or --queue, not both");
         }
         try {
             start = zone.place(from);
@@ -142,10 +146,11 @@ public final class ConsumeCommand extends ClientCommand {
             throw usage("--max must be 0 or more, not " + max);
         }
         if (start instanceof StartAt.Offset && partitions.size() != 1) {
-            throw usage("--from offset:N needs --partition N: each partition counts its offsets for itself");
+            throw usage("--from offset:N requires exactly one --partition, because offsets are specific to a"
+                    + " partition");
         }
         if (group != null && group.isEmpty()) {
-            throw usage("--group is empty");
+            throw usage("--group must not be empty");
         }
     }
 
@@ -193,7 +198,7 @@ public final class ConsumeCommand extends ClientCommand {
                     throw new CliException(
                             ExitCode.REFUSED,
                             "OFFSET_OUT_OF_RANGE topic/" + partition + ": offset " + place.offset()
-                                    + " is beyond the end, which is " + end);
+                                    + " is beyond the end offset " + end);
                 }
             });
         }
@@ -213,7 +218,8 @@ public final class ConsumeCommand extends ClientCommand {
             if (!all.contains(wanted)) {
                 throw new CliException(
                         ExitCode.NOT_FOUND,
-                        "topic " + topic + " has no partition " + partition + ": it has 0 to " + (all.size() - 1));
+                        "topic " + topic + " has no partition " + partition + "; its partitions are 0 to "
+                                + (all.size() - 1));
             }
             if (!chosen.contains(wanted)) {
                 chosen.add(wanted);
@@ -249,9 +255,8 @@ public final class ConsumeCommand extends ClientCommand {
     private void warnOfLoss(TopicPartition partition, ClaimedPosition claimed) {
         if (claimed.lostRecords() > 0) {
             terminal.err()
-                    .println("millrace: retention took the offsets " + claimed.lostFrom() + " to "
-                            + (claimed.lostTo() - 1) + " of " + partition + " before group " + group
-                            + " had read them");
+                    .println("millrace: retention deleted offsets " + claimed.lostFrom() + " to "
+                            + (claimed.lostTo() - 1) + " of " + partition + " before group " + group + " read them");
         }
     }
 }

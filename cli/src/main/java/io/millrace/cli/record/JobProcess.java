@@ -107,8 +107,8 @@ final class JobProcess implements QueueHandler {
         if (!charset.newEncoder().canEncode(text)) {
             throw new CliException(
                     ExitCode.FAILURE,
-                    "the command cannot get \"" + text + "\": the locale has the character set " + charset
-                            + ". Set LC_ALL=C.UTF-8, or another locale with UTF-8");
+                    "cannot pass \"" + text + "\" to the command in the locale's character set " + charset
+                            + ". Set LC_ALL=C.UTF-8 or another UTF-8 locale");
         }
         return text;
     }

@@ -35,24 +35,25 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "produce",
-        header = "Append records from files or pipes.",
-        description =
-                "Appends the records of files, or of the standard input: JSON, CSV or lines of text. Files packed with"
-                        + " gzip or zstd are unpacked. A record counts once it is on the disks of a majority.",
+        header = "Write records to a topic from files or standard input.",
+        description = "Reads JSON, CSV or lines of text. Input compressed with gzip or zstd is decompressed"
+                + " automatically. A record is acknowledged after a majority of replicas have written it" + " to disk.",
         footer = {
             "",
             "Formats:",
-            "  auto    what the file looks like: JSON, or CSV where its name ends with .csv or .tsv",
-            "  ndjson  a JSON value a line",
-            "  json    JSON values over several lines, or one array whose elements are the records",
-            "  csv     with a header: each row becomes a JSON object of texts; with commas, semicolons or tabs",
-            "  tsv     the same, with tabs",
-            "  lines   each line of text",
+            "  auto    detect the format: CSV if the file name ends with .csv or .tsv, otherwise JSON",
+            "  ndjson  one JSON value per line",
+            "  json    multi-line JSON values, or one array with one record per element",
+            "  csv     a header and rows, separated by commas, semicolons or tabs; each row becomes" + " a JSON",
+            "          object with string values",
+            "  tsv     like csv, separated by tabs",
+            "  lines   one record per line of text",
             "",
-            "Text is UTF-8, or has a byte order mark, or --encoding names its encoding.",
-            "Empty lines are left out (the summary counts them); a carriage return before the line's end is dropped.",
-            "A bad line stops the run, unless --on-error skip; either way it is named with its file and number.",
-            "Records that get no answer in time may have been stored. They are counted apart from those that were not.",
+            "Text is read as UTF-8 unless it has a byte order mark or you specify --encoding.",
+            "Empty lines are skipped and counted in the summary. Trailing carriage returns are removed.",
+            "An invalid line is reported with its file and line number, and stops the command unless"
+                    + " you specify --on-error skip.",
+            "Records that time out may still have been stored. They are counted separately from" + " failed records.",
             "",
             "Examples:",
             "  millrace produce flights flights.ndjson.gz --key /origin --timestamp /date",
@@ -69,27 +70,27 @@ public final class ProduceCommand extends ClientCommand {
         SKIP
     }
 
-    @Parameters(index = "0", paramLabel = "TOPIC", description = "Where the records go.")
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "Topic to write to.")
     private String topic = "";
 
     @Parameters(
             index = "1..*",
             paramLabel = "FILE",
-            description = "Files to read, in this order; - is the standard input. Default: the standard input.")
+            description = "Files to read, in order; - means standard input. Default: standard input.")
     private List<String> files = new ArrayList<>();
 
     @Option(
             names = {"-f", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "auto",
-            description = "${COMPLETION-CANDIDATES}; see below. Default: ${DEFAULT-VALUE}.")
+            description = "Input format: ${COMPLETION-CANDIDATES} (see below). Default: ${DEFAULT-VALUE}.")
     private InputFormat format = InputFormat.AUTO;
 
     @Option(
             names = "--encoding",
             paramLabel = "NAME",
-            description = "Encoding of text without a byte order mark, such as windows-1252. Default: UTF-8, or UTF-16"
-                    + " where the text looks like it.")
+            description = "Encoding of text without a byte order mark, such as windows-1252. Default: UTF-8, or"
+                    + " UTF-16 if detected.")
     private @Nullable Charset encoding;
 
     @Option(
@@ -101,8 +102,8 @@ public final class ProduceCommand extends ClientCommand {
     @Option(
             names = {"-t", "--timestamp"},
             paramLabel = "POINTER",
-            description = "JSON pointer to the record's time: ISO 8601 (2001-01-01T00:01Z), or a number since 1970."
-                    + " Default: the time of the send.")
+            description = "JSON pointer to the record timestamp, in ISO 8601 format (2001-01-01T00:01Z) or as Unix"
+                    + " time. Default: the time the record is sent.")
     private @Nullable String timePointer;
 
     @Mixin
@@ -111,33 +112,33 @@ public final class ProduceCommand extends ClientCommand {
     @Option(
             names = "--key-separator",
             paramLabel = "TEXT",
-            description = "With --format lines: what stands between key and value, such as : or \\t.")
+            description = "Separator between key and value for --format lines, such as : or \\t.")
     private @Nullable String keySeparator;
 
     @Option(
             names = "--partition",
             paramLabel = "N",
-            description = "All records go to this partition. Default: by their key.")
+            description = "Write all records to this partition. By default, the key determines the partition.")
     private @Nullable Integer partition;
 
     @Option(
             names = {"-H", "--header"},
             paramLabel = "KEY=VALUE",
-            description = "A header for every record; may be repeated.")
+            description = "Header to add to every record. May be repeated.")
     private List<String> headers = new ArrayList<>();
 
     @Option(
             names = {"-z", "--compression"},
             paramLabel = "CODEC",
             defaultValue = "none",
-            description = "${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+            description = "Compression codec: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private Compression compression = Compression.NONE;
 
     @Option(
             names = "--on-error",
-            paramLabel = "WHAT",
+            paramLabel = "ACTION",
             defaultValue = "stop",
-            description = "What to do at a bad line: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+            description = "How to handle an invalid line: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private OnError onError = OnError.STOP;
 
     @Option(
@@ -145,24 +146,23 @@ public final class ProduceCommand extends ClientCommand {
             paramLabel = "SIZE",
             converter = Quantities.Bytes.class,
             defaultValue = "" + DEFAULT_LINE_BYTES,
-            description =
-                    "A longer record is a bad line. Above the default the topic needs a larger max.batch.bytes too."
-                            + " Default: ${DEFAULT-VALUE}.")
+            description = "Maximum record size; a longer record is treated as an invalid line. If you raise it,"
+                    + " also raise the topic's max.batch.bytes. Default: ${DEFAULT-VALUE}.")
     private long maxLineBytes = DEFAULT_LINE_BYTES;
 
     @Option(
             names = {"-q", "--quiet"},
-            description = "No progress and no summary; errors alone.")
+            description = "Do not print progress or the summary. Errors are still printed.")
     private boolean quiet;
 
     @Override
     protected void check() {
         if (format == InputFormat.LINES && (keyPointer != null || timePointer != null)) {
-            throw usage("--key and --timestamp are JSON pointers: they are for JSON and CSV"
-                    + (keyPointer != null ? "; for lines there is --key-separator" : ""));
+            throw usage("--key and --timestamp are JSON pointers and require JSON or CSV input"
+                    + (keyPointer != null ? "; with --format lines, use --key-separator" : ""));
         }
         if (format != InputFormat.LINES && keySeparator != null) {
-            throw usage("--key-separator needs --format lines; for JSON and CSV there is --key POINTER");
+            throw usage("--key-separator requires --format lines; for JSON and CSV, use --key POINTER");
         }
         if (partition != null && partition < 0) {
             throw usage("--partition must be 0 or more, not " + partition);
@@ -173,7 +173,7 @@ public final class ProduceCommand extends ClientCommand {
         var unused = opener();
         for (String file : files) {
             if (!file.equals("-") && !Files.exists(Path.of(file))) {
-                throw new CliException(ExitCode.NOT_FOUND, "there is no file " + file);
+                throw new CliException(ExitCode.NOT_FOUND, "file not found: " + file);
             }
         }
     }
@@ -238,7 +238,7 @@ public final class ProduceCommand extends ClientCommand {
         }
         List<String> inputs = files.isEmpty() ? List.of("-") : files;
         if (inputs.contains("-") && terminal.inIsTerminal() && !quiet) {
-            terminal.err().println("Reading lines from the terminal; Ctrl-D ends them.");
+            terminal.err().println("Reading lines from the terminal. Press Ctrl-D to finish.");
         }
         try (Producer producer = client.newProducer(config.build())) {
             ProduceRun run = new ProduceRun(terminal, new ProducerSink(producer), inputs(), onError, quiet);

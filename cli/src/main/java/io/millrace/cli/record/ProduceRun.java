@@ -138,7 +138,7 @@ final class ProduceRun {
             throw e;
         } catch (IOException e) {
             throw new IOException(
-                    name(input) + " is damaged" + (reader == null ? "" : " after line " + reader.lineNumber()) + ": "
+                    name(input) + " is corrupt" + (reader == null ? "" : " after line " + reader.lineNumber()) + ": "
                             + e.getMessage(),
                     e);
         }
@@ -182,8 +182,8 @@ final class ProduceRun {
             progress.clear();
             terminal.err()
                     .println("millrace: " + name + ":" + reader.lineNumber()
-                            + " is no UTF-8 and is stored byte for byte; --encoding names the encoding of text, such as"
-                            + " windows-1252");
+                            + " is not valid UTF-8 and is stored unchanged; use --encoding to specify its encoding,"
+                            + " such as windows-1252");
         }
     }
 
@@ -200,7 +200,7 @@ final class ProduceRun {
             });
         } catch (MillraceException e) {
             if (e.code() == ErrorCode.BATCH_TOO_LARGE) {
-                throw new BadLineException(e.getMessage() == null ? "it is too large" : e.getMessage(), e);
+                throw new BadLineException(e.getMessage() == null ? "the record is too large" : e.getMessage(), e);
             }
             throw e;
         }
@@ -215,7 +215,7 @@ final class ProduceRun {
             terminal.err().println("millrace: skipped " + message);
         } else if (bad == SHOWN_BAD_LINES + 1) {
             progress.clear();
-            terminal.err().println("millrace: more bad lines follow; the summary counts them");
+            terminal.err().println("millrace: further bad lines are not shown, but are counted in the summary");
         }
     }
 
@@ -234,7 +234,7 @@ final class ProduceRun {
         }
         if (stopReason != null) {
             say(stopReason);
-            say("stopped there; " + before() + (isEndOfInput ? "" : "; --on-error skip leaves bad lines out"));
+            say("stopped at this line; " + before() + (isEndOfInput ? "" : "; use --on-error skip to skip bad lines"));
             return ExitCode.REFUSED;
         }
         return ExitCode.OK;
@@ -248,13 +248,13 @@ final class ProduceRun {
             ErrorReport report = ErrorReport.of(unknown.error(), null);
             String others = refused == null
                     ? ""
-                    : ", and " + Figures.count(notStored.count.get(), "record") + " not stored, the first at "
+                    : ", and " + Figures.count(notStored.count.get(), "record") + " not stored, starting at "
                             + refused.place();
             throw new CliException(
                     report.exitCode(),
-                    unknown.place() + " may have been stored: " + report.message() + "; stopped there, "
-                            + Figures.count(uncertain.count.get(), "record") + " may have been stored in all" + others
-                            + ".\n  Sending such records again can duplicate them: check first with 'millrace consume "
+                    unknown.place() + " may have been stored: " + report.message() + "; stopped sending; in total, "
+                            + Figures.count(uncertain.count.get(), "record") + " may have been stored" + others
+                            + ".\n  Resending these records can create duplicates. Check first with 'millrace consume "
                             + topic + "'.",
                     unknown.error());
         }
@@ -262,8 +262,8 @@ final class ProduceRun {
             ErrorReport report = ErrorReport.of(refused.error(), null);
             throw new CliException(
                     report.exitCode(),
-                    refused.place() + " was not stored: " + report.message() + "; stopped there, "
-                            + Figures.count(notStored.count.get(), "record") + " not stored in all",
+                    refused.place() + " was not stored: " + report.message() + "; stopped sending; in total, "
+                            + Figures.count(notStored.count.get(), "record") + " not stored",
                     refused.error());
         }
     }

@@ -31,13 +31,12 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "tail",
-        header = "Watch records come in.",
-        description =
-                "Shows new records of some topics as they come, until Ctrl-C: time, partition, offset, key, value,"
-                        + " headers.",
+        header = "Follow new records in one or more topics.",
+        description = "Prints the time, partition, offset, key, value and headers of each new record until"
+                + " Ctrl-C is pressed.",
         footer = {
             "",
-            "Lines are for people; 'millrace consume --follow --format json' is for programs.",
+            "The output is meant for reading. For scripts, use 'millrace consume --follow --format json'.",
             "",
             "Examples:",
             "  millrace tail orders payments",
@@ -45,14 +44,15 @@ import picocli.CommandLine.Parameters;
             "  millrace tail orders --from time:2026-01-31T08:00Z --max 100"
         })
 public final class TailCommand extends ClientCommand {
-    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "What to watch.")
+    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "Topics to follow.")
     private List<String> topics = new ArrayList<>();
 
     @Option(
             names = "--from",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             defaultValue = "end",
-            description = "end, start, or time:T: the first record at or after T. Default: ${DEFAULT-VALUE}.")
+            description = "Start position: end, start, or time:T for the first record at or after T. Default:"
+                    + " ${DEFAULT-VALUE}.")
     private String from = "end";
 
     @Mixin
@@ -61,13 +61,14 @@ public final class TailCommand extends ClientCommand {
     @Option(
             names = "--grep",
             paramLabel = "REGEX",
-            description = "Only records in whose key or value this is found; it stands out.")
+            description = "Show only records whose key or value matches this regular expression, and highlight the"
+                    + " match.")
     private @Nullable String grep;
 
     @Option(
             names = {"-H", "--header"},
             paramLabel = "KEY[=VALUE]",
-            description = "Only records with this header; with several, those that have all.")
+            description = "Show only records with this header. If repeated, all headers must match.")
     private List<String> headers = new ArrayList<>();
 
     @Option(
@@ -90,7 +91,7 @@ public final class TailCommand extends ClientCommand {
             throw usage("--from " + from + ": " + e.getMessage());
         }
         if (start instanceof StartAt.Offset) {
-            throw usage("--from offset:N is for one partition: use 'millrace consume'");
+            throw usage("--from offset:N applies to a single partition; use 'millrace consume' instead");
         }
         if (max != null && max < 1) {
             throw usage("--max must be 1 or more, not " + max);
@@ -119,8 +120,8 @@ public final class TailCommand extends ClientCommand {
             if (terminal.errIsTerminal()) {
                 terminal.err()
                         .println(terminal.errStyle()
-                                .faint("watching " + Figures.count(partitions.size(), "partition")
-                                        + "; Ctrl-C ends it"));
+                                .faint("following " + Figures.count(partitions.size(), "partition")
+                                        + "; press Ctrl-C to stop"));
             }
             var unused = Interruption.during(() -> run.runAndTell(String.join(", ", topics), null), () -> {
                 run.stop();

@@ -15,13 +15,15 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "work",
-        header = "Work on a queue: run a command for each message.",
+        header = "Process a queue by running a command for each message.",
         description = {
-            "The command gets the message's value as its standard input, and in its environment MILLRACE_KEY,"
-                    + " MILLRACE_TOPIC, MILLRACE_PARTITION, MILLRACE_OFFSET, MILLRACE_ATTEMPT, MILLRACE_FAILURES,"
-                    + " MILLRACE_TIMESTAMP, and MILLRACE_HEADER_... for each header.",
-            "It may take as long as it must. Exit code 0: the message is done. 65: it is dead at once. Any other: it"
-                    + " has failed, and is tried again later, until the queue gives it up."
+            "The command receives the message value on standard input, and these environment"
+                    + " variables: MILLRACE_KEY, MILLRACE_TOPIC, MILLRACE_PARTITION, MILLRACE_OFFSET,"
+                    + " MILLRACE_ATTEMPT, MILLRACE_FAILURES, MILLRACE_TIMESTAMP, and MILLRACE_HEADER_... for"
+                    + " each header.",
+            "The command has no time limit. Exit code 0 acknowledges the message, and 65 marks it as"
+                    + " dead immediately. With any other exit code, the message is retried until it reaches"
+                    + " the queue's failure limit."
         },
         footer = {
             "",
@@ -37,29 +39,29 @@ public final class WorkCommand extends ClientCommand {
     /** After this time without a message, the command prints why none is delivered. */
     private static final Duration SILENCE = Duration.ofSeconds(2);
 
-    @Parameters(paramLabel = "QUEUE", description = "Its name.")
+    @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String queue = "";
 
-    @Option(names = "--exec", paramLabel = "COMMAND", required = true, description = "What to run, by /bin/sh.")
+    @Option(names = "--exec", paramLabel = "COMMAND", required = true, description = "Command to run with /bin/sh.")
     private String command = "";
 
     @Option(
             names = {"-c", "--concurrency"},
             paramLabel = "N",
             defaultValue = "1",
-            description = "Number of messages handled at a time. Default: ${DEFAULT-VALUE}.")
+            description = "Number of messages to process concurrently. Default: ${DEFAULT-VALUE}.")
     private int concurrency;
 
     @Option(
             names = {"-n", "--max"},
             paramLabel = "N",
-            description = "Stop after this number of messages is done or dead.")
+            description = "Stop after this number of messages have been acknowledged or marked as dead.")
     private @Nullable Long max;
 
     @Option(
             names = "--until-empty",
-            description = "Stop when nothing is left to do. Retries are waited for; messages that were published for"
-                    + " later are not, nor those of parked keys.")
+            description = "Stop when the queue is empty. Waits for pending retries, but not for delayed messages"
+                    + " or parked keys.")
     private boolean untilEmpty;
 
     @Override
@@ -83,7 +85,7 @@ public final class WorkCommand extends ClientCommand {
         QueueWorker worker = client.work(queue).concurrency(concurrency).handle(run);
         QueueRest rest = new QueueRest(() -> client.queues().explain(queue), settings.maxRetryDelay());
         if (terminal.errIsTerminal()) {
-            terminal.err().println(terminal.errStyle().faint("working on queue " + queue + "; Ctrl-C ends it"));
+            terminal.err().println(terminal.errStyle().faint("processing queue " + queue + "; press Ctrl-C to stop"));
         }
         return Interruption.during(
                 () -> {
@@ -99,7 +101,7 @@ public final class WorkCommand extends ClientCommand {
                             String pause = run.hasNone() ? rest.pause() : "";
                             if (!pause.isEmpty()) {
                                 terminal.err()
-                                        .println("millrace: waiting for messages of queue " + queue + ". " + pause);
+                                        .println("millrace: waiting for messages in queue " + queue + ". " + pause);
                             }
                         }
                     }

@@ -12,9 +12,9 @@ final class PlacementNote {
     static Optional<String> of(TopicDescription topic) {
         return topic.placement() != Placement.RANGES || isAsModulo(topic)
                 ? Optional.empty()
-                : Optional.of("note: Kafka's producers write a key of this topic to another partition than Millrace's"
-                        + " producers do. If both will write to it, create it with --placement modulo, or with a"
-                        + " number of partitions that is a power of two.");
+                : Optional.of("note: Kafka producers and Millrace producers map the keys of this topic to different"
+                        + " partitions. If both will write to it, create it with --placement modulo, or with a"
+                        + " partition count that is a power of two.");
     }
 
     /** Equal ranges agree with modulo if their number is a power of two. */

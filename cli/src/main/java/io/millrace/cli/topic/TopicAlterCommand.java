@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "alter",
-        header = "Change settings of a topic, or add partitions.",
+        header = "Change a topic's settings, or add partitions.",
         footer = {
             "",
             "Examples:",
@@ -24,34 +24,30 @@ import picocli.CommandLine.Parameters;
             "  millrace topic alter orders --partitions 12"
         })
 final class TopicAlterCommand extends ClientCommand {
-    @Parameters(paramLabel = "TOPIC", description = "Its name.")
+    @Parameters(paramLabel = "TOPIC", description = "Topic name.")
     private String name = "";
 
-    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "A setting and its new value; may be repeated.")
+    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Setting to change. May be repeated.")
     private Map<String, String> set = new LinkedHashMap<>();
 
-    @Option(
-            names = "--reset",
-            paramLabel = "KEY",
-            description = "A setting that returns to its default; may be repeated.")
+    @Option(names = "--reset", paramLabel = "KEY", description = "Setting to reset to its default. May be repeated.")
     private List<String> reset = new ArrayList<>();
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
-            description = "Number of partitions afterwards. They can only be added, and not to a topic with"
-                    + " work queues that keep the order of each key. Records of a key may be in another"
-                    + " partition afterwards.")
+            description = "New total number of partitions. The number can only be increased, and not if the topic"
+                    + " has a work queue with per-key ordering. Keys may map to different partitions afterwards.")
     private int partitions;
 
     @Override
     protected void check() {
         if (set.isEmpty() && reset.isEmpty() && partitions == 0) {
-            throw usage("nothing to change: give --set KEY=VALUE, --reset KEY or --partitions N");
+            throw usage("nothing to change: specify --set KEY=VALUE, --reset KEY or --partitions N");
         }
         for (String key : reset) {
             if (set.containsKey(key)) {
-                throw usage(key + " cannot be set and reset at once");
+                throw usage(key + " cannot be set and reset in the same command");
             }
         }
     }

@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "topic",
-        header = "Make, show, change and delete topics.",
+        header = "Manage topics.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             TopicCreateCommand.class,
@@ -25,6 +25,6 @@ import picocli.CommandLine.Command;
         })
 public final class TopicCommand extends CommandGroup {
     public TopicCommand() {
-        super("one of create, list, describe, alter, trim, erase, delete must follow");
+        super("missing subcommand: expected create, list, describe, alter, trim, erase or delete");
     }
 }

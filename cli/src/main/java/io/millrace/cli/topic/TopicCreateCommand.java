@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "create",
-        header = "Make a topic.",
+        header = "Create a topic.",
         footer = {
             "",
             "Examples:",
@@ -29,46 +29,49 @@ import picocli.CommandLine.Parameters;
             "  millrace topic create clicks --config timestamp.type=LogAppendTime --validate-only"
         })
 final class TopicCreateCommand extends ClientCommand {
-    @Parameters(paramLabel = "TOPIC", description = "Its name: letters, digits, '.', '_' and '-'.")
+    @Parameters(paramLabel = "TOPIC", description = "Topic name: letters, digits, '.', '_' and '-'.")
     private String name = "";
 
     @Option(
             names = {"-p", "--partitions"},
             paramLabel = "N",
-            description = "How many partitions. Default: the cluster's.")
+            description = "Number of partitions. Default: the cluster default.")
     private @Nullable Integer partitions;
 
     @Option(
             names = {"-r", "--replication"},
             paramLabel = "N",
-            description = "How many copies of each record. Default: the cluster's.")
+            description = "Replication factor. Default: the cluster default.")
     private @Nullable Integer replication;
 
     @Option(
             names = "--placement",
-            paramLabel = "HOW",
-            description = "How keys find their partition: ${COMPLETION-CANDIDATES}; client: each record names it."
-                    + " Default: the broker's defaults.placement, which is ranges unless it is set.")
+            paramLabel = "STRATEGY",
+            description = "How keys are mapped to partitions: ${COMPLETION-CANDIDATES}. With client, the producer"
+                    + " chooses the partition of each record. Default: the broker's defaults.placement"
+                    + " (ranges, unless configured).")
     private @Nullable Placement placement;
 
     @Option(
             names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
-            description = "A setting of the topic; may be repeated.")
+            description = "Topic setting. May be repeated.")
     private Map<String, String> config = new LinkedHashMap<>();
 
     @Option(
             names = "--beside",
             paramLabel = "TOPIC",
-            description =
-                    "Put each partition into the shard of the same one of this topic, so that records of both can be"
-                            + " written as one. Default for --partitions is then as many as that one has.")
+            description = "Place each partition in the same shard as the corresponding partition of this topic, so"
+                    + " that both can be written atomically. --partitions then defaults to that topic's"
+                    + " partition count.")
     private String beside = "";
 
-    @Option(names = "--if-not-exists", description = "A topic of this name is taken as it is, whatever its settings.")
+    @Option(
+            names = "--if-not-exists",
+            description = "Succeed if the topic already exists, even if its settings differ.")
     private boolean ifNotExists;
 
-    @Option(names = "--validate-only", description = "Check everything, make nothing.")
+    @Option(names = "--validate-only", description = "Validate the request without creating the topic.")
     private boolean validateOnly;
 
     @Override

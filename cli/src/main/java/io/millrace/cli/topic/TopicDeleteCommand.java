@@ -16,22 +16,22 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "delete",
-        header = "Delete a topic and all its records, for ever.",
+        header = "Permanently delete a topic and all its records.",
         footer = {"", "Examples:", "  millrace topic delete flights", "  millrace topic delete flights --yes"})
 final class TopicDeleteCommand extends ClientCommand {
-    @Parameters(paramLabel = "TOPIC", description = "Its name.")
+    @Parameters(paramLabel = "TOPIC", description = "Topic name.")
     private String name = "";
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask. Needed where no person sits at a terminal.")
+            description = "Do not prompt for confirmation. Required if standard input is not a terminal.")
     private boolean yes;
 
     @Override
     protected void check() {
         if (!yes && !terminal.inIsTerminal()) {
-            throw usage(
-                    "there is no terminal to ask for confirmation: give --yes to delete the topic and all its records");
+            throw usage("cannot prompt for confirmation without a terminal; use --yes to delete the topic and"
+                    + " all its records");
         }
     }
 
@@ -43,8 +43,8 @@ final class TopicDeleteCommand extends ClientCommand {
                     .mapToLong(PartitionDescription::records)
                     .sum();
             terminal.err()
-                    .print("Topic " + name + " holds " + Figures.count(records, "record")
-                            + ". Type its name to delete them for ever: ");
+                    .print("Topic " + name + " contains " + Figures.count(records, "record")
+                            + ". Type the topic name to delete it permanently: ");
             terminal.err().flush();
             String answer = new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
             if (answer == null || !answer.trim().equals(name)) {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
-        header = "Show a topic, its partitions and what they hold.",
+        header = "Show a topic's settings, partitions and size.",
         footer = {
             "",
             "Examples:",
@@ -33,10 +33,10 @@ import picocli.CommandLine.Parameters;
             "  millrace topic describe flights -o json | jq '[.partitions[].records] | add'"
         })
 final class TopicDescribeCommand extends ListingCommand {
-    @Parameters(paramLabel = "TOPIC", description = "Its name.")
+    @Parameters(paramLabel = "TOPIC", description = "Topic name.")
     private String name = "";
 
-    @Option(names = "--settings", description = "Show all settings with the value in force.")
+    @Option(names = "--settings", description = "Show the effective values of all settings.")
     private boolean settings;
 
     @Override

@@ -18,10 +18,13 @@ import picocli.CommandLine.Parameters;
 /** {@code topic erase}: removes records from the disks of all replicas. */
 @Command(
         name = "erase",
-        header = "Erase all records of a key, or one record, from every disk.",
+        header = "Erase one record, or all records with a key, from every disk.",
         description = {
-            "Takes the records out of the topic, on all replicas, and waits until no file of any broker has a byte of them. All other records keep their offsets. Prints a receipt.",
-            "What is written while it runs is not erased. Files that hold erased bytes are rewritten, which takes a while and reads and writes up to all that the topic's shards store."
+            "Removes the records from all replicas, waits until no broker has any of their data on"
+                    + " disk, and prints a receipt. All other records keep their offsets.",
+            "Records written while the command runs are not erased. Files that contain erased data"
+                    + " are rewritten. This can be slow: in the worst case, all data in the topic's shards is"
+                    + " rewritten."
         },
         footer = {
             "",
@@ -29,39 +32,43 @@ import picocli.CommandLine.Parameters;
             "  millrace topic erase customers --key 4711",
             "  millrace topic erase customers --partition 3 --offset 1048576 --yes",
             "",
-            "A broker that is away erases when it is back; the receipt names it, and the exit code is then 4. The command may be given again."
+            "An offline broker erases the records when it comes back online. In that case, the"
+                    + " receipt lists the broker and the exit code is 4. It is safe to run the command again."
         })
 final class TopicEraseCommand extends ListingCommand {
-    @Parameters(paramLabel = "TOPIC", description = "Its name.")
+    @Parameters(paramLabel = "TOPIC", description = "Topic name.")
     private String name = "";
 
     @Option(
             names = {"-k", "--key"},
             paramLabel = "KEY",
-            description = "Every record with this key, as UTF-8 text.")
+            description = "Erase all records with this key (UTF-8 text).")
     private @Nullable String key;
 
     @Option(
             names = {"-p", "--partition"},
             paramLabel = "N",
-            description = "The partition of the one record that --offset names.")
+            description = "Partition of the record to erase. Requires --offset.")
     private @Nullable Integer partition;
 
-    @Option(names = "--offset", paramLabel = "OFFSET", description = "The one record that is to go.")
+    @Option(
+            names = "--offset",
+            paramLabel = "OFFSET",
+            description = "Offset of the record to erase. Requires --partition.")
     private @Nullable Long offset;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Erase. Without it the command says what it would do.")
+            description = "Confirm the erasure. Without this option, the command only describes what it would erase.")
     private boolean yes;
 
     @Override
     protected void check() {
         if ((key == null) == (offset == null) || (offset == null) != (partition == null)) {
-            throw usage("give --key, or --partition and --offset");
+            throw usage("specify either --key, or --partition and --offset");
         }
         if (!yes) {
-            throw usage("erased records do not come back: give --yes to erase "
+            throw usage("erased records cannot be recovered; use --yes to erase "
                     + (key == null ? "record " + offset + " of partition " + partition : "all records with key " + key)
                     + " in topic " + name);
         }

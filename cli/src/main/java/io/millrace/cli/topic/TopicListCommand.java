@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "list",
-        header = "Show all topics.",
+        header = "List topics.",
         footer = {"", "Examples:", "  millrace topic list", "  millrace topic list -o json | jq -r '.[].name'"})
 final class TopicListCommand extends ListingCommand {
     @Override
@@ -22,7 +22,7 @@ final class TopicListCommand extends ListingCommand {
             return ExitCode.OK;
         }
         if (topics.isEmpty()) {
-            terminal.err().println("There are no topics yet; 'millrace topic create NAME' makes one.");
+            terminal.err().println("No topics found. Create one with 'millrace topic create NAME'.");
             return ExitCode.OK;
         }
         Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICATION", "PLACEMENT", "SETTINGS");

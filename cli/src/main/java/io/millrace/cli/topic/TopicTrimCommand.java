@@ -22,9 +22,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "trim",
-        header = "Delete the oldest records of a topic, for ever.",
-        description =
-                "Each partition begins at the place given from then on. Its disk space comes back within minutes.",
+        header = "Permanently delete the oldest records of a topic.",
+        description = "Advances the start offset of each partition to the given position. Disk space is"
+                + " reclaimed within minutes.",
         footer = {
             "",
             "Examples:",
@@ -33,28 +33,32 @@ import picocli.CommandLine.Parameters;
             "  millrace topic trim flights --before end --yes"
         })
 final class TopicTrimCommand extends ListingCommand {
-    @Parameters(paramLabel = "TOPIC", description = "Its name.")
+    @Parameters(paramLabel = "TOPIC", description = "Topic name.")
     private String name = "";
 
     @Option(
             names = "--before",
-            paramLabel = "PLACE",
+            paramLabel = "POSITION",
             required = true,
-            description = "Delete what lies before it: end, offset:N or time:T (as for 'consume --from').")
+            description = "Delete the records before this position: end, offset:N or time:T (as for 'consume --from').")
     private String before = "";
 
     @Mixin
     private ZoneOption zone = new ZoneOption();
 
-    @Option(names = "--partitions", paramLabel = "N", split = ",", description = "These partitions; default: all.")
+    @Option(
+            names = "--partitions",
+            paramLabel = "N",
+            split = ",",
+            description = "Comma-separated list of partitions. Default: all partitions.")
     private List<Integer> partitions = new ArrayList<>();
 
-    @Option(names = "--dry-run", description = "Show what would be, and change nothing.")
+    @Option(names = "--dry-run", description = "Show the result without changing anything.")
     private boolean dryRun;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Needed to delete anything: there is no way back.")
+            description = "Confirm the deletion, which cannot be undone.")
     private boolean yes;
 
     private StartAt place = StartAt.start();
@@ -67,7 +71,8 @@ final class TopicTrimCommand extends ListingCommand {
             throw usage("--before: " + e.getMessage());
         }
         if (dryRun == yes) {
-            throw usage("records that are trimmed are gone for ever: give --yes to delete them, or --dry-run to look");
+            throw usage("trimmed records cannot be recovered; specify either --yes to delete them or --dry-run"
+                    + " to preview the result");
         }
     }
 

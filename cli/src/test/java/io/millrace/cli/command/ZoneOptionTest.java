@@ -54,7 +54,8 @@ class ZoneOptionTest {
         assertThat(parse("--zone", "-05:00").place("time:2024-03-05T04:11")).isEqualTo(MORNING);
         assertThat(parse().place("time:2024-03-05")).isEqualTo(StartAt.time(Instant.parse("2024-03-05T00:00:00Z")));
         assertThatThrownBy(() -> parse().place("time:2024-03-05T10:11")).hasMessageContaining("--zone");
-        assertThatThrownBy(() -> parse("--zone", "Entenhausen")).hasMessageContaining("'Entenhausen' is no time zone");
+        assertThatThrownBy(() -> parse("--zone", "Entenhausen"))
+                .hasMessageContaining("'Entenhausen' is not a valid time zone");
     }
 
     @Test

@@ -68,22 +68,22 @@ class ReplayTest {
     @Test
     void findsEventsOutOfOrder() {
         assertThat(replay(0, 4, 2, 1, 3).problem())
-                .hasValueSatisfying(text -> assertThat(text).contains("is not event 2 of LAS"));
+                .hasValueSatisfying(text -> assertThat(text).contains("does not match event 2 from LAS"));
     }
 
     @Test
     void findsMissingEvents() {
         assertThat(replay(0, 1, 2).problem()).contains("2 of 5 events are missing");
         assertThat(replay(1, 3, 2, 4).problem())
-                .hasValueSatisfying(text -> assertThat(text).contains("is not event 1 of LAS"));
+                .hasValueSatisfying(text -> assertThat(text).contains("does not match event 1 from LAS"));
     }
 
     @Test
     void findsEventsThatComeTwice() {
         assertThat(replay(0, 0, 1, 2, 3, 4).problem())
-                .hasValueSatisfying(text -> assertThat(text).contains("is not event 2 of LAS"));
+                .hasValueSatisfying(text -> assertThat(text).contains("does not match event 2 from LAS"));
         assertThat(replay(0, 1, 2, 3, 4, 4).problem())
-                .hasValueSatisfying(text -> assertThat(text).contains("is one event of LAS too many"));
+                .hasValueSatisfying(text -> assertThat(text).contains("is an unexpected extra event from LAS"));
     }
 
     @Test
@@ -91,18 +91,18 @@ class ReplayTest {
         Replay wrongKey = replay();
         wrongKey.accept(
                 record(flights.events().get(0), 0, flights.events().get(0).timestampMillis(), "ATL"));
-        assertThat(wrongKey.problem()).contains("record 7 of partition 0 has the key of another origin");
+        assertThat(wrongKey.problem()).contains("record 7 of partition 0 has a key that does not match its origin");
 
         Replay wrongTime = replay();
         wrongTime.accept(record(flights.events().get(0), 0, 5, "LAS"));
         assertThat(wrongTime.problem())
-                .hasValueSatisfying(text -> assertThat(text).contains("instead of its own"));
+                .hasValueSatisfying(text -> assertThat(text).contains("has the wrong timestamp"));
 
         Replay wrongPartition = replay(0);
         wrongPartition.accept(
                 record(flights.events().get(2), 1, flights.events().get(2).timestampMillis(), "LAS"));
         assertThat(wrongPartition.problem())
-                .hasValueSatisfying(text -> assertThat(text).contains("stood on partition 0 before"));
+                .hasValueSatisfying(text -> assertThat(text).contains("was previously in partition 0"));
 
         Replay unknown = replay();
         unknown.accept(record(flight("XYZ", 1, 1), 0, flight("XYZ", 1, 1).timestampMillis(), "XYZ"));

@@ -71,7 +71,7 @@ class DoctorTest {
     @Test
     void judgesHowLongForcesTake() {
         ok(Disk.judgeForces(new long[] {300, 400, 900}));
-        warning(Disk.judgeForces(new long[] {8_000, 9_000, 11_000}), "9.00 ms, 99 % within 11 ms");
+        warning(Disk.judgeForces(new long[] {8_000, 9_000, 11_000}), "9.00 ms, p99 11 ms");
         bad(Disk.judgeForces(new long[] {300, 400, 300_000}), "99 % within 300 ms");
         warning(Disk.judgeForces(new long[] {1, 2, 3}), "0.00 ms");
     }
@@ -111,11 +111,11 @@ class DoctorTest {
                         look(2, "", "1.1", Duration.ofHours(1)),
                         look(3, "refused", "", null)),
                 "1.0");
-        bad(findings.get(2), "broker 3 at b3:7070 does not answer: refused");
+        bad(findings.get(2), "broker 3 at b3:7070 is not responding: refused");
         warning(findings.get(3), "1.0 and 1.1");
         warning(findings.get(4), "broker 1 is 2.0 s behind this machine");
         bad(findings.get(5), "broker 2 is 1 h 00 min ahead of this machine");
-        warning(Brokers.judge(List.of(look(1, "", "1.1", null)), "1.0").get(1), "this tool of 1.0");
+        warning(Brokers.judge(List.of(look(1, "", "1.1", null)), "1.0").get(1), "this tool is version 1.0");
     }
 
     @Test
@@ -125,6 +125,8 @@ class DoctorTest {
             address = "127.0.0.1:" + listener.getLocalPort();
             ok(KafkaAddresses.look(1, address, Duration.ofSeconds(10)));
         }
-        warning(KafkaAddresses.look(1, address, Duration.ofSeconds(10)), address + " for broker 1");
+        warning(
+                KafkaAddresses.look(1, address, Duration.ofSeconds(10)),
+                "broker 1 advertises the Kafka address " + address);
     }
 }

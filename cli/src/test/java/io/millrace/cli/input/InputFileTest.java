@@ -70,7 +70,7 @@ class InputFileTest {
         }
         byte[] header = Arrays.copyOf(packed, 5);
         assertThatThrownBy(() -> InputFile.of("(stdin)", new ByteArrayInputStream(header), null))
-                .hasMessage("the packed data are cut off");
+                .hasMessage("the compressed data is truncated");
     }
 
     @Test
@@ -97,7 +97,7 @@ class InputFileTest {
 
     @Test
     void namesDirectory(@TempDir Path folder) {
-        assertThatThrownBy(() -> InputFile.open(folder)).hasMessage("it is a directory; name the files in it");
+        assertThatThrownBy(() -> InputFile.open(folder)).hasMessage("is a directory; specify the files in it instead");
     }
 
     @Test

@@ -102,7 +102,8 @@ class InputOpenerTest {
                 .isInstanceOfSatisfying(
                         UnreadableInputException.class,
                         e -> assertThat(e.line()).isEqualTo(2))
-                .hasMessage("it is no UTF-8; --encoding names another encoding, such as windows-1252");
+                .hasMessage(
+                        "the input is not valid UTF-8; use --encoding to specify another encoding, such as windows-1252");
         encoding = Charset.forName("windows-1252");
         assertThat(records(InputFormat.CSV, "a.csv", old)).containsExactly("{\"name\":\"J\u00fcrgen\"}");
         assertThat(records(InputFormat.LINES, "a.txt", old)).containsExactly("name", "J\u00fcrgen");
@@ -123,7 +124,7 @@ class InputOpenerTest {
                 LineReader reader = LineReader.ofJson(file.content(), '\n', 100);
                 assertThat(reader.next()).isTrue();
                 assertThat(reader.next()).isTrue();
-                assertThatThrownBy(reader::next).hasMessage("what follows is not packed with gzip");
+                assertThatThrownBy(reader::next).hasMessage("the remaining data is not in gzip format");
                 assertThat(reader.lineNumber()).isEqualTo(2);
             }
         }
@@ -142,8 +143,8 @@ class InputOpenerTest {
         for (InputFormat format : List.of(InputFormat.AUTO, InputFormat.LINES)) {
             assertThatThrownBy(() -> records(format, "a", magic.getBytes(ISO_8859_1)))
                     .isInstanceOf(UnreadableInputException.class)
-                    .hasMessage("it is packed with " + packing + ". Unpack it on the way, as in: " + command
-                            + " FILE | millrace produce TOPIC");
+                    .hasMessage(packing + " files are not supported. Extract the data in a pipeline, for example: "
+                            + command + " FILE | millrace produce TOPIC");
         }
     }
 
@@ -159,7 +160,7 @@ class InputOpenerTest {
     void readsJsonOverSeveralLines(String text) throws Exception {
         assertThat(records(InputFormat.AUTO, "a", text.getBytes(UTF_8)))
                 .containsExactly("{\"id\":\"a\",\"v\":1.50}", "{\"id\":\"b\"}");
-        assertThat(found).startsWith(text.startsWith("[") ? "a JSON array" : "JSON over several lines");
+        assertThat(found).startsWith(text.startsWith("[") ? "a JSON array" : "multi-line JSON");
         assertThat(records(InputFormat.JSON, "a", text.getBytes(UTF_8))).hasSize(2);
     }
 
@@ -192,9 +193,9 @@ class InputOpenerTest {
                 .isInstanceOfSatisfying(
                         UnreadableInputException.class,
                         e -> assertThat(e.line()).isEqualTo(3))
-                .hasMessageStartingWith("it is no JSON: ");
+                .hasMessageStartingWith("invalid JSON: ");
         assertThatThrownBy(() -> records(InputFormat.AUTO, "a", "[\n{\"a\":1},\n{\"a\":2}\n".getBytes(UTF_8)))
-                .hasMessage("it is no JSON: it ends in the middle of a value");
+                .hasMessage("invalid JSON: unexpected end of input inside a value");
     }
 
     @ParameterizedTest
@@ -214,14 +215,14 @@ class InputOpenerTest {
     void refusesCsvRowsThatDoNotFitTheHeader() throws Exception {
         assertThat(records(InputFormat.CSV, "a", "a,b\n1\n1,2,3\n1, \" 2, \ud83d\ude80\"\n1,2".getBytes(UTF_8)))
                 .containsExactly(
-                        "2: it has 1 fields, and the header in line 1 has 2",
-                        "3: field 3 has no name in line 1, which is taken for the header",
+                        "2: the row has 1 fields, but the header in line 1 has 2",
+                        "3: field 3 has no column name in the header (line 1)",
                         "{\"a\":\"1\",\"b\":\" 2, \ud83d\ude80\"}",
                         "{\"a\":\"1\",\"b\":\"2\"}");
         assertThatThrownBy(() -> records(InputFormat.CSV, "a", "a,a\n1,2".getBytes(UTF_8)))
-                .hasMessage("two columns have the name \"a\"");
+                .hasMessage("duplicate column name \"a\"");
         assertThatThrownBy(() -> records(InputFormat.CSV, "a", "a,b\n1,2\n\"1,2\n1,2".getBytes(UTF_8)))
-                .hasMessageStartingWith("it is no CSV: Missing closing quote");
+                .hasMessageStartingWith("invalid CSV: Missing closing quote");
         assertThat(records(InputFormat.CSV, "a", "sep=;\na;b\n1,5;2".getBytes(UTF_8)))
                 .containsExactly("{\"a\":\"1,5\",\"b\":\"2\"}");
     }
@@ -249,7 +250,7 @@ class InputOpenerTest {
     void limitsWhatOneRecordTakes() throws Exception {
         String text = "[\n[\"" + "x".repeat(50_000) + "\",{\"a\":[1]}],\n2]";
         assertThat(records(InputFormat.AUTO, "a", text.getBytes(UTF_8)))
-                .containsExactly("2: it is longer than 1,000 bytes (--max-line-bytes)", "2");
+                .containsExactly("2: the record is longer than 1,000 bytes (--max-line-bytes)", "2");
     }
 
     /** What comes of a slow writer must be there before it writes the next line. */

@@ -70,7 +70,7 @@ class LineReaderTest {
         };
         LineReader reader = LineReader.ofText(endless, 1000);
         assertThat(reader.next()).isTrue();
-        assertThat(reader.problem()).isEqualTo("it is longer than 1,000 bytes (--max-line-bytes)");
+        assertThat(reader.problem()).isEqualTo("the record is longer than 1,000 bytes (--max-line-bytes)");
         assertThat(reader.buffer().length).isLessThanOrEqualTo(1002);
         assertThat(reader.next()).isFalse();
     }

@@ -70,7 +70,7 @@ class RecordParserTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "{\"date\":\"2001-01-01T00:01Z\"}                    | nothing at /origin",
+                "{\"date\":\"2001-01-01T00:01Z\"}                    | no value found at /origin",
                 "{\"origin\":null,\"date\":\"2001-01-01T00:01Z\"}    | the value at /origin is null",
                 "{\"origin\":{},\"date\":\"2001-01-01T00:01Z\"}      | not an object",
                 "{\"origin\":\"LAS\",\"date\":\"yesterday\"}         | yesterday' is no time",
@@ -78,9 +78,9 @@ class RecordParserTest {
                 "{\"origin\":\"LAS\",\"date\":12.5}                  | no likely time in any unit",
                 "{\"origin\":\"LAS\",\"date\":-1}                    | before 1970",
                 "{\"origin\":\"LAS\",\"date\":1} {}                  | more than one JSON value",
-                "{\"origin\":\"LAS\",\"date\":1                      | it is no JSON",
-                "{\"origin\":\"LAS\",\"date\":1,}                    | it is no JSON",
-                "origin=LAS                                          | it is no JSON",
+                "{\"origin\":\"LAS\",\"date\":1                      | invalid JSON",
+                "{\"origin\":\"LAS\",\"date\":1,}                    | invalid JSON",
+                "origin=LAS                                          | invalid JSON",
                 "'   '                                               | no JSON value"
             })
     void refusesLinesThatAreNoRecord(String line, String reason) {
@@ -94,7 +94,7 @@ class RecordParserTest {
     void takesNoHalfCharactersForKeys() throws BadLineException {
         NdjsonParser parser = new NdjsonParser(FLIGHTS, "/id", null);
         assertThatThrownBy(() -> parse(parser, "{\"id\":\"\\ud800\"}"))
-                .hasMessageContaining("the key is no valid text");
+                .hasMessageContaining("the key is not valid Unicode");
         assertThat(text(parse(parser, "{\"id\":\"\\ud83d\\ude80\"}").key())).isEqualTo("\ud83d\ude80");
     }
 
@@ -109,7 +109,7 @@ class RecordParserTest {
     void refusesPointerWithoutSlash(String pointer) {
         assertThatThrownBy(() -> new NdjsonParser(FLIGHTS, pointer, null))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("begins with a slash");
+                .hasMessageContaining("must start with a slash");
     }
 
     @Test
@@ -121,7 +121,7 @@ class RecordParserTest {
         assertThat(text(parse(parser, "::").key())).isEmpty();
         assertThatThrownBy(() -> parse(parser, "k:v"))
                 .isInstanceOf(BadLineException.class)
-                .hasMessageContaining("no key separator \"::\"");
+                .hasMessageContaining("does not contain the key separator \"::\"");
     }
 
     @Test
@@ -160,8 +160,8 @@ class RecordParserTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "/customer | there is nothing at /customer; the record has /CUSTOMER, /user, /a~1b",
-                "/user/id  | there is nothing at /user/id; the record has /user/ID, /user/tags",
+                "/customer | no value found at /customer; the record has /CUSTOMER, /user, /a~1b",
+                "/user/id  | no value found at /user/id; the record has /user/ID, /user/tags",
             })
     void listsTheFieldsWhereAPointerSelectsNothing(String pointer, String message) {
         String line = "{\"CUSTOMER\":\"ada\",\"user\":{\"ID\":1,\"tags\":{\"x\":2}},\"a/b\":3}";

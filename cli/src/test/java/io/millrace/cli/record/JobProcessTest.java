@@ -66,6 +66,6 @@ class JobProcessTest {
         byte[] key = "Zo\u00eb".getBytes(StandardCharsets.UTF_8);
         assertThatThrownBy(() -> ascii.handle(new QueueMessage("t", 0, 0, 1, 0, 0, key, null, List.of(), "")))
                 .isInstanceOf(CliException.class)
-                .hasMessageContaining("the locale has the character set US-ASCII. Set LC_ALL=C.UTF-8");
+                .hasMessageContaining("the locale's character set US-ASCII. Set LC_ALL=C.UTF-8");
     }
 }

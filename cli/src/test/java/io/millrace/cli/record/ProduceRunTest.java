@@ -90,8 +90,8 @@ class ProduceRunTest {
                 .isEqualTo(ExitCode.REFUSED);
         assertThat(sink.stored).containsExactly("{\"k\":1}");
         assertThat(fake.err())
-                .contains("millrace: (stdin):2: it is no JSON")
-                .contains("stopped there; 1 record before it is stored");
+                .contains("millrace: (stdin):2: invalid JSON")
+                .contains("stopped at this line; 1 record before it is stored");
     }
 
     @Test
@@ -104,10 +104,10 @@ class ProduceRunTest {
         assertThat(run(input.toString(), OnError.SKIP).run("t", List.of("-"))).isEqualTo(ExitCode.OK);
         assertThat(sink.stored).containsExactly("{\"k\":1}");
         assertThat(fake.err())
-                .contains("skipped (stdin):1: it is longer than 100 bytes")
-                .contains("skipped (stdin):10: there is nothing at /k")
+                .contains("skipped (stdin):1: the record is longer than 100 bytes")
+                .contains("skipped (stdin):10: no value found at /k")
                 .doesNotContain("(stdin):11:")
-                .contains("more bad lines follow")
+                .contains("further bad lines are not shown")
                 .contains("1 record stored")
                 .contains("; 21 bad lines skipped");
     }
@@ -122,7 +122,7 @@ class ProduceRunTest {
         Files.write(packed, java.util.Arrays.copyOf(bytes, bytes.length - 4));
         assertThatThrownBy(() -> run("", OnError.SKIP).run("t", List.of(packed.toString())))
                 .isInstanceOf(CliException.class)
-                .hasMessageContaining("is damaged after line")
+                .hasMessageContaining("is corrupt after line")
                 .satisfies(
                         error -> assertThat(((CliException) error).exitCode()).isEqualTo(ExitCode.FAILURE));
     }
