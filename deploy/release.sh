@@ -57,7 +57,7 @@ case "${1:-}" in
     "") ;;
     --no-try) try="" ;;
     --documents)
-        [ -n "${2:-}" ] || fail "--documents needs a folder"
+        [ -n "${2:-}" ] || fail "--documents requires a directory"
         documents "$2/archive"
         documents "$2/deb/usr/lib/millrace"
         debian_documents "$2/deb"
@@ -67,11 +67,11 @@ case "${1:-}" in
 esac
 
 jdk="${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac || true)")")")}"
-[ -x "$jdk/bin/jlink" ] || fail "a JDK 17 is needed, and there is no bin/jlink in '$jdk'. Install one or set JAVA_HOME."
+[ -x "$jdk/bin/jlink" ] || fail "JDK 17 is required, but '$jdk' does not contain bin/jlink. Install it or set JAVA_HOME."
 
 # The launcher builds Millrace if sources are newer than the build.
 version="$("$home/millrace" version | sed -n 's/^millrace //p')"
-[ -n "$version" ] || fail "the build does not say its version"
+[ -n "$version" ] || fail "cannot determine the version of the build"
 system="$(uname -s | tr '[:upper:]' '[:lower:]')"
 processor="$(uname -m)"
 name="millrace-$version"
@@ -176,16 +176,16 @@ try() {
         sleep 0.1
         tries=$((tries + 1))
     done
-    [ -f "$scratch/ready" ] || { cat "$scratch/log" >&2 && fail "the broker out of the archive does not start"; }
+    [ -f "$scratch/ready" ] || { cat "$scratch/log" >&2 && fail "the broker from the archive failed to start"; }
     port="$(sed -n 's/.*"grpcPort":\([0-9]*\).*/\1/p' "$scratch/ready")"
     export MILLRACE_BOOTSTRAP="127.0.0.1:$port"
     "$scratch/$name/millrace" topic create t --partitions 1 >/dev/null
     echo "it works" | "$scratch/$name/millrace" produce t - --format lines >/dev/null 2>&1
-    [ "$("$scratch/$name/millrace" consume t --from start --max 1 2>/dev/null)" = "it works" ] || fail "a record did not come back"
+    [ "$("$scratch/$name/millrace" consume t --from start --max 1 2>/dev/null)" = "it works" ] || fail "the test record could not be read back"
     kill $broker
-    wait $broker || [ $? = 143 ] || fail "the broker did not stop in good order"
+    wait $broker || [ $? = 143 ] || fail "the broker did not shut down cleanly"
     rm -rf "$scratch"
-    echo "tried: a broker out of the archive stores a record, gives it back, and stops" >&2
+    echo "smoke test passed: the broker from the archive stored a record, returned it and shut down" >&2
 }
 
 stage
@@ -193,7 +193,7 @@ archive
 if command -v dpkg-deb >/dev/null; then
     deb
 else
-    echo "release: no dpkg-deb, so no Debian package" >&2
+    echo "release: dpkg-deb not found; skipping the Debian package" >&2
 fi
 rm -rf "$stage"
 (cd "$out" && sha256sum -- millrace* >SHA256SUMS)

@@ -1,17 +1,17 @@
-# Brokers. A new cluster begins with 1, 3 or 5 of them; more may be added later (docs/operate/deploy.md).
+# Number of brokers. A new cluster starts with 1, 3 or 5; you can add more later (see docs/operate/kubernetes.md).
 replicas: 3
-# With how many it began. It stays as it is when there are more brokers.
+# Number of brokers that the cluster started with. Do not change it when you add brokers.
 seeds: 3
 
 image:
-  # Built by deploy/docker/Dockerfile, and pushed to where the cluster finds it.
+  # Build the image with deploy/docker/Dockerfile, and push it to a registry that your cluster can pull from.
   repository: millrace
-  # Empty: the chart's appVersion.
+  # Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Heap of a broker. Its memory is the heap and some more: docs/operate/sizing.md.
+# Heap size of each broker. A broker also uses native memory; see docs/operate/sizing.md.
 heap: 1g
 resources:
   requests:
@@ -20,48 +20,53 @@ resources:
   limits:
     memory: 2Gi
 
-# Any setting of docs/reference/configuration.md, by its key: {"limits.max-calls-per-connection": "512"}
+# Broker settings from docs/reference/configuration.md, for example {"limits.max-calls-per-connection": "512"}
 settings: {}
 
-# Certificates of the brokers. Without them a new release is refused, and says how to create them. Every pod can read all keys of the Secret.
+# Broker certificates. Without them, a new installation fails and prints the commands that create them.
+# Every pod can read all private keys in the Secret.
 tls:
-  # A Secret with ca.pem, and 1.pem and 1.key for broker 1 (pod 0), and so on: millrace cert create --kubernetes NAME.
+  # Name of a Secret with ca.pem, plus 1.pem and 1.key for broker 1 (pod 0), and so on.
+  # Create it with: millrace cert create --kubernetes NAME
   secret: ""
-# "off": clients need neither TLS nor a login. Empty: a new cluster requires both, and an existing one stays as it is.
-# "brokers", then "on": the steps that secure a running cluster (docs/operate/deploy.md).
+# Empty: a new cluster requires TLS and authentication, and an existing cluster keeps its mode.
+# "off": clients need neither TLS nor authentication.
+# To secure a running cluster, set "brokers" and then "on" (see docs/operate/kubernetes.md).
 security: ""
 
-# For clients of Apache Kafka, at port 9092: docs/start/from-kafka.md.
+# Kafka listener on port 9092; see docs/start/from-kafka.md.
 kafka:
   enabled: true
-  # For such clients outside of the Kubernetes cluster: the address of each broker, in the order of the pods, such as kafka-1.example.org:9093. Each must
-  # lead to port 9093 of its pod, through a Service or load balancer of your own, and its name must be in the broker's certificate.
+  # External address of each broker, in pod order, for Kafka clients outside Kubernetes, such as kafka-1.example.org:9093.
+  # Route each address to port 9093 of its pod with your own Service or load balancer. The broker's certificate must
+  # include the host name.
   outside: []
 
-# For clients of RabbitMQ, at port 5672: docs/start/from-rabbitmq.md. Any broker serves every queue.
+# AMQP listener for RabbitMQ clients on port 5672; see docs/start/from-rabbitmq.md. Every broker serves all queues.
 amqp:
   enabled: true
 
 storage:
   size: 100Gi
-  # Empty: the cluster's default. Each acknowledgement waits for the disk: take a fast one, and no network file system.
+  # Defaults to the cluster's storage class. Every acknowledgement waits for an fsync, so use fast disks, not a network
+  # file system.
   className: ""
 
-# So long a broker may take to hand over what it leads and to end its calls. Above stop.grace (10 s).
+# Time for a stopping broker to transfer leadership and finish its requests. Must exceed stop.grace (10 s).
 terminationGracePeriodSeconds: 90
-# Leaders come back to a broker that was restarted; only then the next one is.
+# Delay before the next broker restarts, which lets leadership return to the previous one.
 minReadySeconds: 15
 
-# For the Prometheus operator.
+# ServiceMonitor for the Prometheus Operator.
 serviceMonitor:
   enabled: false
   interval: 15s
   labels: {}
-  # A secured cluster requires the token of a user with the right MONITOR on the cluster: {name: SECRET, key: KEY}.
+  # A secured cluster requires the token of a user with the MONITOR permission on the cluster: {name: SECRET, key: KEY}.
   token: {}
 
-# The ports between brokers are closed to all but brokers. Those for clients are closed to all but these peers (NetworkPolicyPeer; empty: the pods of
-# the release's namespace).
+# Only brokers can reach the inter-broker ports. Only the peers in `clients` (a list of NetworkPolicyPeer) can reach the
+# client ports. If the list is empty, all pods in the release's namespace can.
 networkPolicy:
   enabled: true
   clients: []

@@ -1,12 +1,13 @@
-# The image of a broker, from the archive that deploy/release.sh has built:
+# Broker image, built from the archive that deploy/release.sh creates:
 #
 #   docker build -t millrace -f deploy/docker/Dockerfile deploy/target/release
 #   docker run --detach --name millrace -p 127.0.0.1:7070:7070 -p 127.0.0.1:7071:7071 -p 127.0.0.1:9092:9092 -p 127.0.0.1:5672:5672 -v millrace:/var/lib/millrace millrace
 #   curl -fs -o /dev/null --retry 60 --retry-delay 1 --retry-all-errors http://localhost:7071/readyz
 #   docker exec -it millrace millrace user create ann --admin
 #
-# A new broker is secured: clients use TLS and log in. Its log tells how. With -e MILLRACE_SECURITY=off it is open, for tests and CI;
-# -e MILLRACE_HTTP_CONSOLE_HOSTS=localhost then opens its console too.
+# A new broker requires TLS and authentication; its log explains how to connect. For tests and CI, disable security with
+# -e MILLRACE_SECURITY=off, and add -e MILLRACE_HTTP_CONSOLE_HOSTS=localhost to use the console.
+# See docs/operate/containers.md.
 FROM debian:12-slim AS unpacked
 COPY millrace-*-linux-*.tar.gz /tmp/
 RUN mkdir /opt/millrace \
@@ -21,11 +22,12 @@ RUN groupadd --system --gid 7070 millrace \
 COPY --from=unpacked /opt/millrace /opt/millrace
 USER 7070:7070
 
-# Settings are environment variables: docs/reference/configuration.md. In a container every address is its own; the network of the host decides who reaches it.
-# Clients on the host reach the published port at localhost. For clients in other containers or on other machines set
-# MILLRACE_LISTEN_ADVERTISED_HOST to a name of this broker that they can resolve.
-# Port 9092 is for clients of Kafka, and 5672 for those of RabbitMQ; -1 closes either.
-# The locale is for names and text of other programs too, as with `docker exec`.
+# Configure the broker with environment variables (docs/reference/configuration.md). It listens on all container
+# addresses, so the host's network configuration controls access.
+# Clients on the host connect to the published port on localhost. For clients in other containers or on other machines, set
+# MILLRACE_LISTEN_ADVERTISED_HOST to a host name that they can resolve.
+# Port 9092 is the Kafka listener and 5672 the AMQP listener. Set a port to -1 to disable its listener.
+# LANG also applies to commands that you run with `docker exec`.
 ENV LANG=C.UTF-8 \
     MILLRACE_DATA_DIRECTORY=/var/lib/millrace \
     MILLRACE_LISTEN_HOST=0.0.0.0 \

@@ -1,4 +1,4 @@
-# Three brokers in containers of one machine, to try a cluster out:
+# A three-broker test cluster on one machine:
 #
 #   deploy/release.sh
 #   docker compose -f deploy/docker/compose.yaml up --build --wait
@@ -8,10 +8,10 @@
 #   ./millrace login --user ann
 #   ./millrace cluster status
 #
-# The cluster is secured. With MILLRACE_SECURITY=off in the environment of the first `up` it is open.
-# Each container can read the keys of all brokers and of the authority; on machines of their own give each broker only its folder.
-# From outside the containers the brokers' own addresses mean nothing: --forward has those that are reached pass on what others lead.
-# Clients of Kafka connect to localhost:9092, and those of RabbitMQ to localhost:5672; in other containers, to the same ports of broker-1.
+# The cluster requires TLS and authentication. To disable both, set MILLRACE_SECURITY=off for the first `up`.
+# Every container can read all private keys, including the CA's. In production, give each broker only its own directory.
+# The brokers' advertised addresses are unreachable from the host. With --forward, brokers forward requests to the leaders.
+# Kafka clients connect to localhost:9092 and RabbitMQ clients to localhost:5672. From other containers, use broker-1.
 name: millrace
 
 x-image: &image
@@ -26,10 +26,10 @@ x-broker: &broker
   depends_on:
     certificates:
       condition: service_completed_successfully
-  # The image's check succeeds before the cluster has formed. With this one, `up --wait` returns when the brokers serve.
+  # The image's health check passes before the cluster has formed. This one makes `up --wait` wait until the brokers are ready.
   healthcheck:
     test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/7071 && printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q '^HTTP/1.. 200' <&3"]
-  # A broker hands over what it leads, and lets calls end.
+  # Time for a stopping broker to transfer leadership and finish its requests.
   stop_grace_period: 90s
   ulimits:
     nofile: 1048576
@@ -39,10 +39,10 @@ x-settings: &settings
   MILLRACE_SECURITY: ${MILLRACE_SECURITY:-auto}
   MILLRACE_CLUSTER_SEEDS: broker-1:7072,broker-2:7072,broker-3:7072
   MILLRACE_TLS_AUTHORITIES: /etc/millrace/tls/ca.pem
-  # Kafka's clients connect to every broker. Those on the host reach port 9093, and are told the published ports.
+  # Kafka clients connect to every broker. Clients on the host use port 9093, which advertises the published ports.
   MILLRACE_KAFKA_OUTSIDE_PORT: 9093
   MILLRACE_KAFKA_OUTSIDE_ADVERTISED_HOST: localhost
-  # For an open cluster. The HTTP ports are published on loopback only.
+  # Applies when security is off. The HTTP ports are published on loopback only.
   MILLRACE_HTTP_CONSOLE_HOSTS: localhost
 
 services:

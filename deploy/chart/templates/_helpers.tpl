@@ -13,7 +13,7 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
-{{- /* The first brokers, as each of them is to know them. */ -}}
+{{- /* The addresses of the seed brokers. */ -}}
 {{- define "millrace.seeds" -}}
 {{- $name := include "millrace.name" . -}}
 {{- range $i := until (int .Values.seeds) }}{{ if $i }},{{ end }}{{ $name }}-{{ $i }}.{{ $name }}-brokers.{{ $.Release.Namespace }}.svc:7072{{ end }}
@@ -34,7 +34,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "millrace.setting" -}}
 {{- $key := first . }}{{ $value := last . }}
 {{- if kindIs "map" $value }}
-{{- fail (printf "settings.%s is a map, but a key is one name with dots. With --set, escape them: 'settings.stop\\.grace=20s'" $key) }}
+{{- fail (printf "settings.%s is a map, but a setting key must be a single name that contains dots. With --set, escape the dots: 'settings.stop\\.grace=20s'" $key) }}
 {{- end }}
 {{- $key }}={{ if kindIs "string" $value }}{{ $value }}{{ else }}{{ toJson $value }}{{ end }}
 {{- end }}
@@ -42,13 +42,13 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- /* What to do before a first installation. */ -}}
 {{- define "millrace.certificates" }}
 {{- $name := include "millrace.name" . }}
-A new cluster is secured, and its brokers need certificates. Create them, then install again:
+A new cluster is secured by default, so its brokers need certificates. Create them, then install again:
 
   millrace cert create --kubernetes {{ $name }}-tls --also {{ $name }}.{{ .Release.Namespace }}.svc --brokers {{ range $i := until (int .Values.replicas) }}{{ if $i }},{{ end }}{{ add $i 1 }}={{ $name }}-{{ $i }}.{{ $name }}-brokers.{{ $.Release.Namespace }}.svc{{ end }}
   kubectl -n {{ .Release.Namespace }} apply -f certs/{{ $name }}-tls.yaml
   helm install ... --wait --set tls.secret={{ $name }}-tls
 
-Or let every client do everything: --set security=off
+Or disable security, which gives every client full access: --set security=off
 {{ end }}
 
 {{/* Shell commands that add the broker's own address for Kafka's clients outside of the cluster to its arguments. */}}

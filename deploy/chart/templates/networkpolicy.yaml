@@ -11,12 +11,12 @@ spec:
       {{- include "millrace.selector" . | nindent 6 }}
   policyTypes: ["Ingress"]
   ingress:
-    # Brokers among themselves.
+    # Inter-broker traffic.
     - from:
         - podSelector:
             matchLabels:
               {{- include "millrace.selector" . | nindent 14 }}
-    # Clients, and whoever scrapes.
+    # Clients and metrics scrapers.
     - from:
         {{- if .Values.networkPolicy.clients }}
         {{- toYaml .Values.networkPolicy.clients | nindent 8 }}
@@ -33,7 +33,7 @@ spec:
         - port: amqp
         {{- end }}
     {{- if and .Values.kafka.enabled .Values.kafka.outside }}
-    # Kafka's clients outside of the cluster.
+    # Kafka clients outside the Kubernetes cluster.
     - ports:
         - port: kafka-outside
     {{- end }}

@@ -1,4 +1,4 @@
-# Drains of nodes take one broker at a time: a majority stays.
+# Node drains evict one broker at a time, so a majority stays available.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

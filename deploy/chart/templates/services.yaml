@@ -1,4 +1,4 @@
-# For clients: any ready broker will do to begin with. They then go to the leaders at the addresses of the other service.
+# Bootstrap service. Clients start at any ready broker, then connect to the leaders through the headless service.
 apiVersion: v1
 kind: Service
 metadata:
@@ -23,7 +23,7 @@ spec:
       targetPort: amqp
     {{- end }}
 ---
-# An address for each broker.
+# Headless service with one DNS name per broker.
 apiVersion: v1
 kind: Service
 metadata:
@@ -33,7 +33,7 @@ metadata:
     app.kubernetes.io/component: brokers
 spec:
   clusterIP: None
-  # Brokers find each other before they are ready, and become ready by that.
+  # Brokers must be able to reach each other before they can become ready.
   publishNotReadyAddresses: true
   selector:
     {{- include "millrace.selector" . | nindent 4 }}

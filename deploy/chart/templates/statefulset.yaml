@@ -1,17 +1,17 @@
 {{- if not (has (int .Values.seeds) (list 1 3 5)) }}
-{{- fail "seeds: a new cluster begins with 1, 3 or 5 brokers" }}
+{{- fail "seeds must be 1, 3 or 5" }}
 {{- end }}
 {{- if lt (int .Values.replicas) (int .Values.seeds) }}
-{{- fail "replicas: there are fewer than seeds; drain and remove brokers first (docs/operate/deploy.md)" }}
+{{- fail "replicas must not be less than seeds; drain and remove brokers first (see docs/operate/kubernetes.md)" }}
 {{- end }}
 {{- if and .Release.IsInstall (not .Values.tls.secret) (ne (include "millrace.security" .) "off") }}
 {{- fail (include "millrace.certificates" .) }}
 {{- end }}
 {{- if and (not .Values.tls.secret) (has (include "millrace.security" .) (list "brokers" "on")) }}
-{{- fail "security: brokers and on need certificates. Set tls.secret; for a running cluster see docs/operate/deploy.md" }}
+{{- fail "security=brokers and security=on require certificates. Set tls.secret; for a running cluster, see docs/operate/kubernetes.md" }}
 {{- end }}
 {{- if and .Values.kafka.outside (ne (len .Values.kafka.outside) (int .Values.replicas)) }}
-{{- fail "kafka.outside: it needs one address for each broker" }}
+{{- fail "kafka.outside must contain one address for each broker" }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -22,9 +22,9 @@ metadata:
 spec:
   serviceName: {{ include "millrace.name" . }}-brokers
   replicas: {{ .Values.replicas }}
-  # A new cluster forms when all seeds have answered: none may wait for another to be ready.
+  # A new cluster forms only when all seeds are running, so the pods must start in parallel.
   podManagementPolicy: Parallel
-  # One after the other: each hands over what it leads before it stops, and the next one follows when this one has caught up (/readyz).
+  # Rolling restart: each broker transfers leadership before it stops, and the next stops once it has caught up (/readyz).
   updateStrategy:
     type: RollingUpdate
   minReadySeconds: {{ .Values.minReadySeconds }}
@@ -40,7 +40,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      # Else Kubernetes sets variables such as MILLRACE_PORT for the service of that name, and the broker refuses settings that it does not know.
+      # Service links would set variables such as MILLRACE_PORT, which the broker rejects as unknown settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -84,7 +84,7 @@ spec:
         - name: broker
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          # Broker 1 is pod 0: ids begin with 1. exec: the signal to stop reaches the broker.
+          # Broker IDs start at 1, so pod 0 is broker 1. With exec, the broker receives the stop signal.
           command:
             - bash
             - -c
@@ -143,7 +143,7 @@ spec:
             - name: amqp
               containerPort: 5672
             {{- end }}
-          # /livez answers as soon as the HTTP port is open: also while the broker opens its shards, or waits for the other seeds.
+          # /livez responds as soon as the HTTP port is open, even while the broker opens its shards or waits for other seeds.
           startupProbe:
             httpGet:
               path: /livez
@@ -176,13 +176,13 @@ spec:
             - name: tmp
               mountPath: /tmp
             {{- if .Values.tls.secret }}
-            # The whole folder: Kubernetes does not update single files (subPath).
+            # Mount the whole directory, because Kubernetes does not update subPath mounts.
             - name: tls
               mountPath: /etc/millrace/tls
               readOnly: true
             {{- end }}
       volumes:
-        # Native libraries are unpacked there.
+        # Native libraries are extracted to this directory.
         - name: tmp
           emptyDir: {}
         {{- with .Values.tls.secret }}

@@ -85,7 +85,7 @@ class LauncherTest {
     void refusesAHeapThatJavaWouldNotTake(String typed) throws Exception {
         assertThat(launch(Map.of("MILLRACE_HEAP", typed), "broker"))
                 .containsExactly("millrace: MILLRACE_HEAP is '" + typed
-                        + "', which is no size of a heap. Write it like 512m or 4g.");
+                        + "', which is not a valid heap size. Use a value such as 512m or 4g.");
     }
 
     @Test
