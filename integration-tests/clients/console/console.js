@@ -160,7 +160,7 @@ async function everyPage(browser, look) {
 async function byKeyboard(browser) {
   const { page, context, problems } = await open(browser, 'light');
   await go(page, '#/');
-  assert.match(await page.locator('h1').textContent(), /All is well/);
+  assert.match(await page.locator('h1').textContent(), /Cluster is healthy/);
 
   await page.keyboard.press('Tab');
   await page.keyboard.press('Tab');
@@ -190,7 +190,7 @@ async function byKeyboard(browser) {
   await page.getByLabel('Headers').fill('source: the console');
   await page.keyboard.press('Control+Enter');
   await page.getByText(/Stored in partition \d at offset/).waitFor();
-  await page.getByRole('link', { name: 'See it' }).press('Enter');
+  await page.getByRole('link', { name: 'View records' }).press('Enter');
   await page.locator('td.value', { hasText: '{"hello": "world"}' }).waitFor();
 
   assert.deepEqual(problems, [], 'no errors in the browser');
@@ -222,7 +222,7 @@ async function deadMessages(browser) {
   }
   const { page, context } = await open(browser, 'light');
   await go(page, '#/queue/jobs');
-  await page.getByText('Page 1; 108 messages in all').waitFor({ timeout: 60000 });
+  await page.getByText('Page 1; 108 messages in total').waitFor({ timeout: 60000 });
   const places = new Set();
   for (let number = 1; number <= 3; number++) {
     if (number > 1) await page.getByRole('button', { name: 'Next' }).click();
@@ -231,7 +231,7 @@ async function deadMessages(browser) {
   }
   assert.equal(places.size, 108);
   assert.ok(await page.getByRole('button', { name: 'Next' }).isDisabled());
-  await page.getByText('12 messages to do. Ready and unacked messages are not listed here').waitFor();
+  await page.getByText('12 messages pending. Ready and unacked messages are not listed here').waitFor();
   await context.close();
 }
 
@@ -244,7 +244,7 @@ async function groupWork(browser) {
   });
   const { page, context } = await open(browser, 'light');
   await go(page, '#/group/importers');
-  assert.doesNotMatch(await page.locator('dt:text-is("Oldest") + dd').textContent(), / d /);
+  assert.doesNotMatch(await page.locator('dt:text-is("Time lag") + dd').textContent(), / d /);
   const pause = page.getByRole('button', { name: 'Pause' });
   const resume = page.getByRole('button', { name: 'Resume' });
   await pause.waitFor();

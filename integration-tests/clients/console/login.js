@@ -51,7 +51,7 @@ async function everyStep(browser, look) {
   await page.getByRole('heading', { name: 'Log in' }).waitFor();
   await picture(page, `login-${look}`);
   await logIn(page, ann, 'a wrong password');
-  await page.getByText('The user name or the password is wrong.').waitFor();
+  await page.getByText('Incorrect user name or password.').waitFor();
   await picture(page, `login-wrong-${look}`);
 
   await logIn(page, ann, password);

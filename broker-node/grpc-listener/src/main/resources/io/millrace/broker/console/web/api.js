@@ -3,7 +3,7 @@
 /** What a broker answered in place of what was asked for; `detail` is its typed error. */
 export class ApiError extends Error {
   constructor(detail) {
-    super(detail.message || 'The broker gave no reason.');
+    super(detail.message || 'The broker returned an error without a message.');
     this.detail = detail;
   }
 }
@@ -38,7 +38,7 @@ async function send(method, request, broker, signal) {
       });
     } catch (e) {
       if (e.name === 'AbortError') throw e;
-      if (isLast) throw new ApiError({ code: 'NO_ANSWER', message: 'This broker does not answer. Look whether it runs; the page goes on by itself when it is back.' });
+      if (isLast) throw new ApiError({ code: 'NO_ANSWER', message: 'The broker is not responding. Check that it is running. This page reconnects automatically.' });
       // A browser drops its requests when the machine's network changes, too: then the second one comes through.
       await new Promise((resolve) => setTimeout(resolve, 300));
     }

@@ -21,12 +21,12 @@ export function brokers(_, signal) {
     })));
     return h('div', {},
       h('h1', {}, 'Brokers'),
-      table('Brokers', ['Broker', 'Address', '~Rack', 'State', '>Disk free', 'Disk force, p99', 'Processors', '~To disk', '>~Heap'],
+      table('Brokers', ['Broker', 'Address', '~Rack', 'State', '>Disk free', 'Fsync p99', 'CPU', '~Disk writes', '>~Heap'],
         members.map((one) => {
           const past = pasts.get(one.id);
           const both = (figure, format) => past && h('span', { class: 'both' }, format(past.last(figure)), spark(past.values(figure), format));
           return [one.id, `${one.endpoint?.host}:${one.endpoint?.port}`, one.rack || '–',
-            h('span', { class: one.reachable ? null : 'bad' }, one.reachable ? one.state : 'silent'),
+            h('span', { class: one.reachable ? null : 'bad' }, one.reachable ? one.state : 'unreachable'),
             past && h('span', { title: `of ${bytes(past.last('disk.total.bytes'))}` },
               `${bytes(past.last('disk.usable.bytes'))} (${percent(past.last('disk.usable.bytes') / past.last('disk.total.bytes'))})`),
             both('broker.force.p99.seconds', duration), both('machine.cpu.part', percent), both('broker.appended.bytes.per.second', byteRate),

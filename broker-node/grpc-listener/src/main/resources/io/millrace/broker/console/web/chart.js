@@ -38,7 +38,7 @@ export function spark(values, format, { width = 120, height = 24 } = {}) {
   const known = values.filter((value) => !Number.isNaN(value));
   const top = Math.max(...known, 0);
   const label = known.length
-    ? `from ${format(known[0])} to ${format(known[known.length - 1])}, at most ${format(top)}` : 'nothing is known yet';
+    ? `from ${format(known[0])} to ${format(known[known.length - 1])}, maximum ${format(top)}` : 'no data yet';
   const { line, area } = paths(values, width, height, top || 1);
   return s('svg', { class: 'spark', viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': label },
     s('path', { class: 'area', d: area }), s('path', { class: 'line', d: line }));
@@ -52,7 +52,7 @@ export function chart(name, values, format, stepMillis) {
   caption.textContent = name;
   const top = document.createElement('span');
   top.className = 'top';
-  top.textContent = known.length ? `at most ${format(Math.max(...known))}` : '';
+  top.textContent = known.length ? `max ${format(Math.max(...known))}` : '';
   caption.append(top);
   const axis = document.createElement('div');
   axis.className = 'axis';

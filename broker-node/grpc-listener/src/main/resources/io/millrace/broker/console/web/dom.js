@@ -54,7 +54,7 @@ export function problem(error) {
   const detail = error.detail ?? { code: error.name, message: error.message };
   const about = [detail.code, detail.resource, detail.requestId && `request ${detail.requestId}`].filter(Boolean).join(' · ');
   return h('div', { class: 'problem', role: 'alert' }, h('p', {}, detail.message),
-    detail.effect === 'UNKNOWN' && h('p', {}, 'The request may have taken effect. Check before you repeat it.'),
+    detail.effect === 'UNKNOWN' && h('p', {}, 'The request may have taken effect. Check before you retry.'),
     h('p', { class: 'quiet' }, about));
 }
 

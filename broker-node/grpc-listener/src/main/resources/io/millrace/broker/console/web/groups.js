@@ -21,7 +21,7 @@ export function groups(_, signal) {
     const past = of.length && await history({ figures: [LAG, 'group.lag.seconds'], of, samples: 80 }, { signal });
     return h('div', {},
       answer.problems.map((text) => h('p', { class: 'problem' }, text)),
-      table('Groups', ['Group', 'State', '>~Members', '>Behind', '>Oldest', '~The last 20 minutes'],
+      table('Groups', ['Group', 'State', '>~Members', '>Lag', '>Time lag', '~Lag, last 20 minutes'],
         shown.map((one) => [
           link(['group', one.name], one.name),
           (one.state === 'EMPTY' ? 'no members' : words(one.state)) + (one.pausedPartitions ? `, ${one.pausedPartitions} paused` : ''),
@@ -30,7 +30,7 @@ export function groups(_, signal) {
           duration(past.last('group.lag.seconds', one.name)),
           spark(past.values(LAG, one.name), count),
         ]),
-        contains ? 'No group has such a name.' : 'Nobody reads as a group yet. ./millrace consume TOPIC --group NAME begins one.'),
+        contains ? 'No groups match the filter.' : 'No groups yet. Create one with: millrace consume TOPIC --group NAME'),
       pages(found.length, from, PAGE, (next) => {
         from = next;
         page.lastChild.refresh();
@@ -67,30 +67,30 @@ export function group([name], signal) {
     return h('div', {},
       figures(
         ['State', found.group.state === 'EMPTY' ? 'no members' : words(found.group.state)],
-        ['Behind', `${plural(found.lagRecords, 'record')}, ${bytes(found.lagBytes)}`],
-        ['Oldest', duration(Number(found.lagMillis) / 1000)],
+        ['Lag', `${plural(found.lagRecords, 'record')}, ${bytes(found.lagBytes)}`],
+        ['Time lag', duration(Number(found.lagMillis) / 1000)],
         ['Members', count(found.members.length)]),
-      h('h2', {}, 'Why'),
+      h('h2', {}, 'Delivery status'),
       h('ul', { class: 'reasons' }, reasons(found.partitions.map((one) => one.reason).filter(Boolean)).map((one) => h('li', { class: BAD.has(one.reason) ? 'bad' : null },
         one.message, ' ', h('span', { class: 'quiet' }, some(one.partitions))))),
-      h('h2', {}, 'Partitions', found.partitionCount > PAGE && h('span', { class: 'quiet' }, ` the ${PAGE} of ${count(found.partitionCount)} that are furthest behind`)),
-      table('Partitions', ['Partition', '>Behind', '>Oldest', '>~Position', '>~End', '~Read by', '~Last commit'],
+      h('h2', {}, 'Partitions', found.partitionCount > PAGE && h('span', { class: 'quiet' }, ` showing the ${PAGE} of ${count(found.partitionCount)} with the highest lag`)),
+      table('Partitions', ['Partition', '>Lag', '>Time lag', '>~Committed offset', '>~End offset', '~Member', '~Last commit'],
         found.partitions.map((one) => (one.error
           ? [`${one.topic}/${one.partition}`, h('span', { class: 'bad', title: one.error.message }, words(one.error.code))]
           : [`${one.topic}/${one.partition}`, count(one.lagRecords), duration(Number(one.lagMillis) / 1000), isCommitted(one) ? count(one.position) : '–',
             count(one.logEnd), (members.get(one.owner) ?? '–') + (one.paused ? ' (paused)' : ''), isCommitted(one) ? micros(one.changedAtMicros) : 'no commit yet']))),
       h('h2', {}, 'Members'),
-      table('Members', ['Member', 'Host', '>Partitions', 'Heard'],
+      table('Members', ['Member', 'Host', '>Partitions', 'Last seen'],
         found.members.map((one) => [members.get(one.id), one.host || '–', one.partitions,
-          (one.lastHeardMillisAgo < 0 ? '–' : `${duration(Number(one.lastHeardMillisAgo) / 1000)} ago`) + (one.connected ? '' : ', away')]),
-        'None: nobody reads now.'));
+          (one.lastHeardMillisAgo < 0 ? '–' : `${duration(Number(one.lastHeardMillisAgo) / 1000)} ago`) + (one.connected ? '' : ', disconnected')]),
+        'The group has no active members.'));
   });
   const past = live(15, signal, async () => {
     await now.isThere;
     const lag = await history({ figures: [LAG, 'group.lag.seconds'], of: [name] }, { signal });
     return h('div', { class: 'columns' },
-      chart('Records behind', lag.values(LAG, name), count, lag.stepMillis),
-      chart('Age of the oldest of them', lag.values('group.lag.seconds', name), duration, lag.stepMillis));
+      chart('Lag in records', lag.values(LAG, name), count, lag.stepMillis),
+      chart('Age of the oldest unread record', lag.values('group.lag.seconds', name), duration, lag.stepMillis));
   });
   const change = (method, done) => async () => {
     await call(method, { group: name }, {});
@@ -107,8 +107,8 @@ export function group([name], signal) {
     }
     const said = [...actions.querySelectorAll('.done')].slice(-1);
     actions.replaceChildren(paused
-      ? careful('Resume', 'Resume all that is paused?', change('group.ResumeGroup', 'Resumed.'))
-      : careful('Pause', 'Its members get nothing more until it is resumed. Pause?', change('group.PauseGroup', 'Paused.')), ...said);
+      ? careful('Resume', 'Resume all paused partitions?', change('group.ResumeGroup', 'Resumed.'))
+      : careful('Pause', 'Pause this group? Its members receive no records until you resume it.', change('group.PauseGroup', 'Paused.')), ...said);
   }
   return h('div', {},
     h('p', { class: 'path' }, link(['groups'], 'Groups')),

@@ -19,7 +19,7 @@ export function login(proceed) {
       proceed();
     } catch (error) {
       said.replaceChildren(error.detail?.code === 'UNAUTHENTICATED'
-        ? h('p', { class: 'problem', role: 'alert' }, 'The user name or the password is wrong.')
+        ? h('p', { class: 'problem', role: 'alert' }, 'Incorrect user name or password.')
         : problem(error));
       password.select();
       password.focus();
@@ -35,5 +35,5 @@ export function login(proceed) {
     h('label', { for: 'password' }, 'Password'), password,
     h('p', {}, button),
     said,
-    h('p', { class: 'quiet' }, 'An administrator creates users and sets new passwords: ', h('code', {}, 'millrace user create'), ', ', h('code', {}, 'millrace user password'), '.'));
+    h('p', { class: 'quiet' }, 'An administrator can create users and reset passwords: ', h('code', {}, 'millrace user create'), ', ', h('code', {}, 'millrace user password'), '.'));
 }

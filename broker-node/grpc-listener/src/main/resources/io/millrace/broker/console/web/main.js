@@ -41,7 +41,7 @@ function show() {
   }
   main.replaceChildren(page
     ? page(rest, ending.signal)
-    : h('p', {}, 'There is no such page. ', h('a', { href: '#/' }, 'Go to the overview.')));
+    : h('p', {}, 'Page not found. ', h('a', { href: '#/' }, 'Go to the overview.')));
   // A reader of the screen hears of the new page; at the start it reads from the top.
   if (!isFirst) {
     main.focus({ preventScroll: true });
@@ -122,7 +122,7 @@ async function watch() {
     connection.textContent = `version ${cluster.version}`;
     connection.className = '';
   } catch (error) {
-    connection.textContent = isLoginNeeded ? '' : 'no connection';
+    connection.textContent = isLoginNeeded ? '' : 'disconnected';
     connection.className = 'bad';
   }
   next = setTimeout(watch, 10000);

@@ -16,7 +16,7 @@ export function publisher(name) {
       const result = (await call('produce.Publish', { topic: name, records: [record] })).results[0];
       if (result.error) throw new ApiError(result.error);
       said.replaceChildren(h('p', { class: 'done' },
-        `Stored in partition ${result.partition} at offset ${Number(result.offset).toLocaleString('en')}. `, link(['topic', name, 'records'], 'See it')));
+        `Stored in partition ${result.partition} at offset ${Number(result.offset).toLocaleString('en')}. `, link(['topic', name, 'records'], 'View records')));
     } catch (error) {
       said.replaceChildren(problem(error));
     }
@@ -32,7 +32,7 @@ export function publisher(name) {
   h('label', { for: 'key' }, 'Key'), key,
   h('label', { for: 'value' }, 'Value'), value,
   h('label', { for: 'headers' }, 'Headers'), headers,
-  h('p', { class: 'quiet', id: 'headers-form' }, 'One a line, as name: value. Without a key the record goes to any partition.'),
+  h('p', { class: 'quiet', id: 'headers-form' }, 'Enter one header per line, as name: value. A record without a key can go to any partition.'),
   h('p', {}, h('button', { type: 'submit', class: 'main' }, 'Publish'), h('span', { class: 'quiet' }, ' Ctrl+Enter')),
   said);
 }
@@ -40,7 +40,7 @@ export function publisher(name) {
 function lines(text) {
   return text.split('\n').filter((line) => line.trim()).map((line) => {
     const colon = line.indexOf(':');
-    if (colon < 1) throw new ApiError({ code: 'INVALID_REQUEST', message: `A header is written as name: value, not "${line}".` });
+    if (colon < 1) throw new ApiError({ code: 'INVALID_REQUEST', message: `Invalid header "${line}": expected name: value.` });
     return { key: line.slice(0, colon).trim(), value: toBase64(line.slice(colon + 1).trim()) };
   });
 }

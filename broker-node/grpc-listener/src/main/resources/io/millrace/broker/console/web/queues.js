@@ -21,16 +21,16 @@ export function queues(_, signal) {
     const of = shown.map((one) => one.queue);
     const past = of.length && await history({ figures: [PENDING, DEAD], of, samples: 80 }, { signal });
     return h('div', {},
-      table('Queues', ['Queue', '~Topic', '>To do', '>Dead', '~State', '~To do, the last 20 minutes'],
+      table('Queues', ['Queue', '~Topic', '>Pending', '>Dead', '~State', '~Pending, last 20 minutes'],
         shown.map((one) => [
           link(['queue', one.queue], one.queue),
           link(['topic', one.topic], one.topic),
           count(past.last(PENDING, one.queue)),
           past.last(DEAD, one.queue) > 0 ? h('span', { class: 'bad' }, count(past.last(DEAD, one.queue))) : count(past.last(DEAD, one.queue)),
-          one.inTransition ? 'being changed' : one.settings.paused ? 'paused' : 'open',
+          one.inTransition ? 'updating' : one.settings.paused ? 'paused' : 'live',
           spark(past.values(PENDING, one.queue), count),
         ]),
-        contains ? 'No queue has such a name.' : 'There are no queues yet. ./millrace queue create NAME --topic TOPIC makes one.'),
+        contains ? 'No queues match the filter.' : 'No queues yet. Create one with: millrace queue create NAME --topic TOPIC'),
       pages(found.length, from, PAGE, (next) => {
         from = next;
         page.lastChild.refresh();
@@ -85,19 +85,19 @@ export function queue([name], signal) {
     return h('div', {},
       figures(
         ['Topic', link(['topic', found.queue.topic], found.queue.topic)],
-        isAll && ['To do', count(sum(found.partitions, 'pending'))],
-        isAll && ['With workers', count(sum(why, 'leased'))],
+        isAll && ['Pending', count(sum(found.partitions, 'pending'))],
+        isAll && ['Unacked', count(sum(why, 'leased'))],
         isAll && ['Dead', count(sum(found.partitions, 'dead'))],
-        isAll && ['Done', count(sum(found.partitions, 'acked'))]),
-      h('h2', {}, 'Why'),
+        isAll && ['Acked', count(sum(found.partitions, 'acked'))]),
+      h('h2', {}, 'Delivery status'),
       h('ul', { class: 'reasons' }, [...reasons].map(([message, some]) => h('li', { class: BAD.has(some[0].reason) ? 'bad' : null }, message, ' ',
         h('span', { class: 'quiet' }, `${some.length === 1 ? 'partition' : 'partitions'} ${some.slice(0, 8).map((one) => one.partition).join(', ')}${some.length > 8 ? ` and ${some.length - 8} more` : ''}`)))),
       found.parked.length > 0 && [h('h2', {}, 'Parked keys'),
-        table('Parked keys', ['Key', 'Since', 'Why', ''], found.parked.map((one) => [
+        table('Parked keys', ['Key', 'Since', 'Reason', ''], found.parked.map((one) => [
           preview(one.key, 60), micros(one.sinceMicros), one.reason || '–',
-          careful('Unpark', 'Hand out its messages again?', act('queue.UnparkKey', { key: one.key }, () => 'Unparked.'), `unpark ${one.key}`)]))],
+          careful('Unpark', 'Resume delivery for this key?', act('queue.UnparkKey', { key: one.key }, () => 'Unparked.'), `unpark ${one.key}`)]))],
       !isAll && [h('h2', {}, 'Partitions'),
-        table('Partitions', ['Partition', '>To do', '>Dead', '>Done'],
+        table('Partitions', ['Partition', '>Pending', '>Dead', '>Acked'],
           found.partitions.map((one) => [one.partition, count(one.pending), count(one.dead), count(one.acked)])),
         pages(found.partitionCount, from, PAGE, (next) => {
           from = next;
@@ -109,7 +109,7 @@ export function queue([name], signal) {
     await now.isThere;
     const found = await history({ figures: [PENDING, DEAD], of: [name] }, { signal });
     return h('div', { class: 'columns' },
-      chart('To do', found.values(PENDING, name), count, found.stepMillis),
+      chart('Pending', found.values(PENDING, name), count, found.stepMillis),
       chart('Dead', found.values(DEAD, name), count, found.stepMillis));
   });
 
@@ -131,25 +131,25 @@ export function queue([name], signal) {
     const unknown = partitions.filter((one) => one.error).length;
     const pending = sum(partitions, 'pending');
     return h('div', {},
-      table('Messages', ['Place', 'Key', 'Value', '>~Failures', 'Reason', '~Since', ''],
+      table('Messages', ['Partition/offset', 'Key', 'Value', '>~Failures', 'Reason', '~Since', ''],
         found.flatMap((one) => message(one, act)),
-        isDead ? 'No dead messages are kept here. Messages that went to a dead-letter exchange or topic are ordinary messages of its queue or topic.'
-          : 'No message waits for a retry or a delay.'),
+        isDead ? 'This queue has no dead messages. Dead-lettered messages are in the target queue or topic.'
+          : 'No messages are delayed or waiting for a retry.'),
       (next || starts.length > 1) && h('p', { class: 'pages' },
         h('button', { type: 'button', 'data-key': 'earlier', disabled: starts.length === 1, onclick: () => turn(starts.slice(0, -1)) }, 'Back'),
         h('button', { type: 'button', 'data-key': 'later', disabled: !next, onclick: () => turn([...starts, next]) }, 'Next'),
-        h('span', { class: 'quiet' }, `Page ${starts.length}; ${plural(sum(partitions, isDead ? 'dead' : 'returned'), 'message')} in all`)),
+        h('span', { class: 'quiet' }, `Page ${starts.length}; ${plural(sum(partitions, isDead ? 'dead' : 'returned'), 'message')} in total`)),
       partitionCount > PAGE && h('p', { class: 'quiet' }, 'This list covers only the partitions in the table above.'),
-      unknown > 0 && h('p', { class: 'bad' }, `This list lacks ${plural(unknown, 'partition')} whose state is unknown.`),
+      unknown > 0 && h('p', { class: 'bad' }, `This list omits ${plural(unknown, 'partition')} whose state is unknown.`),
       pending > 0 && h('p', { class: 'quiet' },
-        `${plural(pending, 'message')} to do. Ready and unacked messages are not listed here: they are among the records of the queue's topic.`));
+        `${plural(pending, 'message')} pending. Ready and unacked messages are not listed here; browse the queue's topic to see them.`));
   });
   function turn(to) {
     starts = to;
     messages.refresh();
   }
-  const kind = h('select', { 'aria-label': 'Which messages', onchange: () => { isDead = kind.value === 'dead'; turn([FIRST]); } },
-    h('option', { value: 'dead' }, 'that are dead'), h('option', { value: 'again' }, 'that wait for another try or their time'));
+  const kind = h('select', { 'aria-label': 'Message state', onchange: () => { isDead = kind.value === 'dead'; turn([FIRST]); } },
+    h('option', { value: 'dead' }, 'dead messages'), h('option', { value: 'again' }, 'delayed and retrying messages'));
 
   const key = h('input', { type: 'text', 'aria-label': 'Key to park', placeholder: 'key', autocomplete: 'off', spellcheck: 'false' });
   const said = h('span', { role: 'status' });
@@ -159,22 +159,22 @@ export function queue([name], signal) {
       event.preventDefault();
       if (!key.value) return;
       try {
-        said.replaceChildren(h('span', { class: 'done' }, await act('queue.ParkKey', { key: toBase64(key.value), reason: 'by the console' }, () => 'Parked.')()));
+        said.replaceChildren(h('span', { class: 'done' }, await act('queue.ParkKey', { key: toBase64(key.value), reason: 'parked in the console' }, () => 'Parked.')()));
         key.value = '';
       } catch (error) {
         said.replaceChildren(problem(error));
       }
     },
-  }, 'Hold back the messages of ', key, h('button', { type: 'submit' }, 'Park'), said);
+  }, 'Suspend delivery for ', key, h('button', { type: 'submit' }, 'Park'), said);
 
   return h('div', {},
     h('p', { class: 'path' }, link(['queues'], 'Queues')),
     h('div', { class: 'title' }, h('h1', {}, name), h('div', { class: 'actions' },
-      careful('Redrive all dead', 'Hand out all dead messages again?',
-        act('queue.RedriveQueue', {}, (answer) => `${plural(answer.messages, 'message')} on their way.`)))),
+      careful('Redrive all', 'Redeliver all dead messages?',
+        act('queue.RedriveQueue', {}, (answer) => `${plural(answer.messages, 'message')} queued for redelivery.`)))),
     h('div', { class: 'charts' }, past), now, park,
     h('h2', {}, 'Messages'),
-    h('div', { class: 'controls' }, 'Show those ', kind), messages);
+    h('div', { class: 'controls' }, 'Show ', kind), messages);
 }
 
 function message(one, act) {
@@ -184,7 +184,7 @@ function message(one, act) {
     type: 'button', class: 'open', 'aria-expanded': 'false', 'data-key': `${place.partition}/${place.offset}`,
     onclick: () => {
       if (!detail.childNodes.length) detail.append(h('td', { colspan: 7 },
-        one.message.lastReason && h('div', {}, h('h3', {}, 'Last reason'), h('p', {}, one.message.lastReason)), whole(one.message)));
+        one.message.lastReason && h('div', {}, h('h3', {}, 'Last failure reason'), h('p', {}, one.message.lastReason)), whole(one.message)));
       detail.hidden = !detail.hidden;
       button.setAttribute('aria-expanded', String(!detail.hidden));
     },
@@ -198,7 +198,7 @@ function message(one, act) {
     h('td', { class: 'reason' }, one.message.lastReason || words(one.ended).replace('lease ', '')),
     h('td', { class: 'wide time' }, isDead ? micros(one.changedAtMicros) : Number(one.dueAtMicros)
       ? `due in ${duration(Math.max(0, Number(one.dueAtMicros) / 1e6 - Date.now() / 1e3))}` : '–'),
-    h('td', {}, isDead && careful('Redrive', 'Hand it out again?',
-      act('queue.RedriveQueue', { partition: place.partition, offsets: [place.offset] }, () => 'On its way.'), `redrive ${place.partition}/${place.offset}`))),
+    h('td', {}, isDead && careful('Redrive', 'Redeliver this message?',
+      act('queue.RedriveQueue', { partition: place.partition, offsets: [place.offset] }, () => 'Queued for redelivery.'), `redrive ${place.partition}/${place.offset}`))),
   detail];
 }

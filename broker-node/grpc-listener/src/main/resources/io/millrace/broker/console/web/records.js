@@ -10,9 +10,9 @@ const MOST_TOGETHER = 16;
 export function records(name, signal) {
   const output = h('div', {}, h('p', { class: 'loading' }, 'Loading…'));
   const partition = h('select', { 'aria-label': 'Partition' });
-  const place = h('select', { 'aria-label': 'Where to look' },
-    h('option', { value: 'end' }, 'the newest'), h('option', { value: 'start' }, 'the oldest'),
-    h('option', { value: 'offset' }, 'from offset'), h('option', { value: 'time' }, 'from time'));
+  const place = h('select', { 'aria-label': 'Start position' },
+    h('option', { value: 'end' }, 'newest records'), h('option', { value: 'start' }, 'oldest records'),
+    h('option', { value: 'offset' }, 'records from offset'), h('option', { value: 'time' }, 'records from time'));
   const offset = h('input', { type: 'number', min: 0, value: 0, 'aria-label': 'Offset', hidden: true });
   const at = h('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time', hidden: true });
   let known = 0;
@@ -81,15 +81,15 @@ export function records(name, signal) {
     const canGoBack = [...windows.values()].some((window) => window.from > window.start);
     const canGoOn = [...windows.values()].some((window) => window.to < window.end);
     return h('div', {},
-      table('Records', ['Partition', '>Offset', '~Time', 'Key', 'Value'], found.flatMap(rows), 'No records here.'),
+      table('Records', ['Partition', '>Offset', '~Time', 'Key', 'Value'], found.flatMap(rows), 'No records found.'),
       h('p', { class: 'pages' },
         h('button', { type: 'button', disabled: !canGoBack, onclick: move(-1) }, 'Older'),
         h('button', { type: 'button', disabled: !canGoOn, onclick: move(1) }, 'Newer'),
-        h('button', { type: 'button', onclick: begin }, 'Look again')));
+        h('button', { type: 'button', onclick: begin }, 'Refresh')));
   }
 
   const controls = h('form', { class: 'controls', onsubmit: (event) => event.preventDefault() },
-    'Show ', place, offset, at, ' of partition ', partition);
+    'Show ', place, offset, at, ' in partition ', partition);
   for (const one of [partition, place, offset, at]) one.addEventListener('change', begin);
 
   call('admin.DescribeTopic', { name, withoutBounds: true, maxPartitions: 1 }, { signal }).then((answer) => {
@@ -102,7 +102,7 @@ export function records(name, signal) {
       const number = h('input', { type: 'number', min: 0, max: known - 1, value: 0, 'aria-label': `Partition, 0 to ${known - 1}` });
       partition.hidden = true;
       partition.append(h('option', { value: 0 }, 0));
-      partition.after(number, h('span', { class: 'quiet' }, ` of 0 to ${count(known - 1)}`));
+      partition.after(number, h('span', { class: 'quiet' }, ` (0 to ${count(known - 1)})`));
       number.addEventListener('change', () => {
         partition.replaceChildren(h('option', { value: number.value }, number.value));
         begin();

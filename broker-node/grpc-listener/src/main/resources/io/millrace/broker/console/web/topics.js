@@ -33,7 +33,7 @@ export function topics(_, signal) {
     };
     const isLast = names.length < PAGE;
     return h('div', {},
-      table('Topics', ['Topic', '>~Partitions', '>Records', '>Stored', '>Comes in', '~The last 20 minutes'],
+      table('Topics', ['Topic', '>~Partitions', '>Records', '>Size', '>Records in', '~Last 20 minutes'],
         found.topics.map((one) => [
           link(['topic', one.name], one.name),
           count(one.partitionCount),
@@ -42,7 +42,7 @@ export function topics(_, signal) {
           rate(past.last(RATE, one.name)),
           spark(past.values(RATE, one.name), rate),
         ]),
-        contains ? 'No topic has such a name.' : 'There are no topics yet. ./millrace topic create NAME makes one.'),
+        contains ? 'No topics match the filter.' : 'No topics yet. Create one with: millrace topic create NAME'),
       (starts.length > 1 || !isLast) && h('p', { class: 'pages' },
         h('button', { type: 'button', 'data-key': 'back', disabled: starts.length === 1, onclick: turn(starts.slice(0, -1)) }, 'Back'),
         h('button', { type: 'button', 'data-key': 'on', disabled: isLast, onclick: turn([...starts, names[names.length - 1]]) }, 'Next'),
@@ -58,8 +58,8 @@ export function topic([name, tab = 'records'], signal) {
     const past = await history({ figures: [RATE, 'topic.records', 'topic.bytes'], of: [name] }, { signal });
     return figures(
       ['Records', count(past.last('topic.records', name))],
-      ['Stored', bytes(past.last('topic.bytes', name)), spark(past.values('topic.bytes', name), bytes)],
-      ['Comes in', rate(past.last(RATE, name)), spark(past.values(RATE, name), rate)]);
+      ['Size', bytes(past.last('topic.bytes', name)), spark(past.values('topic.bytes', name), bytes)],
+      ['Records in', rate(past.last(RATE, name)), spark(past.values(RATE, name), rate)]);
   });
   const body = {
     records: () => records(name, signal),
@@ -71,7 +71,7 @@ export function topic([name, tab = 'records'], signal) {
     h('p', { class: 'path' }, link(['topics'], 'Topics')),
     h('h1', {}, name),
     head,
-    h('nav', { class: 'tabs', 'aria-label': 'Of this topic' }, Object.entries(TABS).map(([key, text]) => h('a',
+    h('nav', { class: 'tabs', 'aria-label': 'Topic sections' }, Object.entries(TABS).map(([key, text]) => h('a',
       { href: `#/topic/${encodeURIComponent(name)}/${key}`, 'aria-current': key === tab && 'page' }, text))),
     body());
 }
@@ -81,7 +81,7 @@ function partitions(name, signal) {
   const list = live(5, signal, async () => {
     const found = (await call('admin.DescribeTopic', { name, fromPartition: from, maxPartitions: PAGE }, { signal })).topic;
     return h('div', {},
-      table('Partitions', ['Partition', '>Leader', '>~Shard', '>First offset', '>End', '>Records', '>Stored', '~Oldest record', '~It expires'],
+      table('Partitions', ['Partition', '>Leader', '>~Shard', '>Start offset', '>End offset', '>Records', '>Size', '~Oldest record', '~Expires'],
         found.partitions.map((one) => [
           one.partition, one.leader < 0 ? h('span', { class: 'bad' }, 'none') : one.leader, one.shard,
           count(one.logStart), count(one.logEnd), count(one.records), bytes(one.bytes),
@@ -100,9 +100,9 @@ function settings(name, signal) {
     const found = (await call('admin.DescribeTopic', { name, withoutBounds: true, maxPartitions: 1 }, { signal })).topic;
     const set = new Set(Object.keys(found.config));
     return h('div', {},
-      figures(['Partitions', count(found.partitionCount)], ['Replicas', String(found.replication)], ['Placement of keys', words(found.placement)]),
+      figures(['Partitions', count(found.partitionCount)], ['Replication factor', String(found.replication)], ['Key placement', words(found.placement)]),
       table('Settings', ['Setting', 'Value', ''],
         Object.entries(found.effectiveConfig).sort().map(([key, value]) => [key, value, set.has(key) ? 'set' : h('span', { class: 'quiet' }, 'default')])),
-      h('p', { class: 'quiet' }, `./millrace topic alter ${name} --set KEY=VALUE changes them.`));
+      h('p', { class: 'quiet' }, `To change a setting, run: millrace topic alter ${name} --set KEY=VALUE`));
   });
 }
