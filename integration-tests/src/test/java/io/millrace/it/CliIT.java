@@ -120,7 +120,7 @@ class CliIT {
         refused(cli.run("topic", "alter", "life", "--set", "max.batch.bytes=-7"), REFUSED, "max.batch.bytes");
         refused(cli.run("topic", "alter", "life", "--set", "no.such.key=1"), REFUSED, "no.such.key");
 
-        refused(cli.run("topic", "delete", "life"), USAGE, "give --yes");
+        refused(cli.run("topic", "delete", "life"), USAGE, "use --yes");
         assertThat(ok(cli.run("topic", "delete", "life", "--yes")).out()).isEqualTo("deleted topic life\n");
         refused(cli.run("topic", "describe", "life"), NOT_FOUND, "UNKNOWN_TOPIC", "topic list");
         refused(cli.run("topic", "create", "no spaces"), REFUSED, "INVALID_TOPIC_NAME");
@@ -279,7 +279,7 @@ class CliIT {
                 .isEqualTo("group editors: 1 partition paused\n");
         assertThat(ok(cli.run("group", "resume", "editors")).out())
                 .isEqualTo("group editors: 0 partitions still paused\n");
-        refused(cli.run("group", "delete", "editors"), USAGE, "give --yes");
+        refused(cli.run("group", "delete", "editors"), USAGE, "use --yes");
         ok(cli.run("group", "delete", "editors", "--yes"));
         refused(cli.run("group", "describe", "editors"), NOT_FOUND, "UNKNOWN_GROUP");
         assertThat(ok(cli.run("consume", "letters", "--group", "editors")).lines())
@@ -294,7 +294,10 @@ class CliIT {
         refused(cli.run("consume", "nowhere"), NOT_FOUND, "UNKNOWN_TOPIC", "topic create NAME");
         refused(cli.runWith("1\n", "produce", "nowhere"), NOT_FOUND, "UNKNOWN_TOPIC");
         refused(cli.run("topic", "delete", "nowhere", "--yes"), NOT_FOUND, "UNKNOWN_TOPIC");
-        refused(cli.run("consume", "letters", "--partition", "2"), NOT_FOUND, "has no partition 2: it has 0 to 1");
+        refused(
+                cli.run("consume", "letters", "--partition", "2"),
+                NOT_FOUND,
+                "has no partition 2; its partitions are 0 to 1");
         refused(cli.runWith("1\n", "produce", "letters", "--partition", "9"), NOT_FOUND, "UNKNOWN_PARTITION");
         refused(
                 cli.run("consume", "letters", "--partition", "0", "--from", "offset:6", "--follow"),
@@ -302,12 +305,12 @@ class CliIT {
                 "OFFSET_OUT_OF_RANGE",
                 "topic describe");
         refused(cli.run("consume", "letters", "--offset", "1"), USAGE, "--offset", "--help");
-        refused(cli.run("consume", "letters", "--from", "offset:x", "--partition", "0"), USAGE, "whole number");
+        refused(cli.run("consume", "letters", "--from", "offset:x", "--partition", "0"), USAGE, "non-negative integer");
         refused(
                 cli.run("topic", "list", "--bootstrap", "127.0.0.1:1", "--timeout", "0.5"),
                 UNAVAILABLE,
                 "127.0.0.1:1",
-                "Does a broker run");
+                "Is a broker running");
         refused(
                 cli.runWith("1\n", "produce", "letters", "--bootstrap", "127.0.0.1:1", "--timeout", "0.5"),
                 UNAVAILABLE,

@@ -51,7 +51,7 @@ final class ProduceOutcomeIT {
             }
             assertThat(run.exitCode()).isEqualTo(4);
             assertThat(run.err())
-                    .contains("may have been stored in all", "can duplicate them")
+                    .contains("stopped sending; in total, ", "may have been stored.", "can create duplicates")
                     .doesNotContain("not stored");
         }
     }

@@ -117,7 +117,7 @@ final class SecuredClientsIT {
         CliTool.Run both = cli.run(
                 broker.command(certified, "whoami", "--token-file=" + password).toArray(String[]::new));
         assertThat(both.exitCode()).isEqualTo(2);
-        assertThat(both.err()).contains("--cert and --token-file both name a login");
+        assertThat(both.err()).contains("--cert and --token-file cannot be used together");
 
         cli.run(broker.command(certified, "context", "set", "billing").toArray(String[]::new));
         assertThat(cli.run("whoami", "--context=billing", "--ca", broker.authorities())
