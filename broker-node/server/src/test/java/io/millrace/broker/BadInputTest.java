@@ -300,12 +300,12 @@ final class BadInputTest {
         "retention.ms,60000,UNKNOWN_CONFIG,Did you mean 'retention.millis'",
         "retention.millis,0,INVALID_CONFIG,or 1000 to 3153600000000 milliseconds",
         "retention.bytes,-2,INVALID_CONFIG,or 1024 to 1125899906842624 bytes for each partition",
-        "retain.unconsumed.millis,-1,INVALID_CONFIG,0 (no such bound)",
+        "retain.unconsumed.millis,-1,INVALID_CONFIG,0 (not set)",
         "max.batch.byte,2000,UNKNOWN_CONFIG,Did you mean 'max.batch.bytes'",
         "max.batch.bytes,10,INVALID_CONFIG,1024 to 262144",
         "max.batch.bytes,99999999,INVALID_CONFIG,1024 to 262144",
         "max.batch.bytes,large,INVALID_CONFIG,1024 to 262144",
-        "timestamp.type,Lunar,INVALID_CONFIG,CreateTime or LogAppendTime"
+        "timestamp.type,Lunar,INVALID_CONFIG,allowed: 'CreateTime' or 'LogAppendTime'"
     })
     void namesKeyAndRangeOfAWrongConfig(String key, String value, ErrorCode code, String says) {
         ErrorDetail error = refused(

@@ -9,10 +9,10 @@ import static io.millrace.kafka.settings.SettingType.STRING;
 
 import com.google.common.base.Ascii;
 import io.millrace.broker.metadata.image.CleanupConfig;
-import io.millrace.broker.metadata.image.TopicConfig;
-import io.millrace.broker.metadata.image.TopicRetention;
+import io.millrace.broker.metadata.image.TopicSetting;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * A topic setting of Apache Kafka 4.3: its type, its permitted values, and its equivalent in Millrace. Pure.
  *
  * @param standard the default; null: that of the equivalent
- * @param ours the name in Millrace; null: the setting is only stored
+ * @param ours the equivalent in Millrace; null: the setting is only stored
  * @param brokers the name of Kafka's setting for brokers that has the default; null: none
  */
 record KnownSetting(
@@ -30,13 +30,11 @@ record KnownSetting(
         SettingType type,
         Check check,
         @Nullable String standard,
-        @Nullable String ours,
+        @Nullable TopicSetting ours,
         @Nullable String brokers) {
     static final String MIN_IN_SYNC = "min.insync.replicas";
-    static final String MAX_MESSAGE_BYTES = "max.message.bytes";
 
     private static final String NO_LIMIT = Long.toString(Long.MAX_VALUE);
-    private static final String UNLIMITED = "-1";
 
     /** Kafka 3 accepts segments of this size. Kafka 4 requires 1 MiB. */
     private static final int MIN_SEGMENT_BYTES = 14;
@@ -53,19 +51,14 @@ record KnownSetting(
     static final SortedMap<String, KnownSetting> ALL = Collections.unmodifiableSortedMap(TABLE);
 
     static {
-        mapped("cleanup.policy", LIST, someOf("compact", "delete"), CleanupConfig.POLICY, "log.cleanup.policy");
-        mapped("delete.retention.ms", LONG, from(0), CleanupConfig.DELETE_RETENTION, "log.cleaner.delete.retention.ms");
-        mapped("max.compaction.lag.ms", LONG, from(0), CleanupConfig.MAX_LAG, "log.cleaner.max.compaction.lag.ms");
-        mapped(MAX_MESSAGE_BYTES, INT, from(0), TopicConfig.MAX_BATCH_BYTES, "message.max.bytes");
-        mapped(
-                "message.timestamp.type",
-                STRING,
-                oneOf("CreateTime", "LogAppendTime"),
-                TopicConfig.TIMESTAMP_TYPE,
-                "log.message.timestamp.type");
-        mapped("min.compaction.lag.ms", LONG, from(0), CleanupConfig.MIN_LAG, "log.cleaner.min.compaction.lag.ms");
-        mapped("retention.bytes", LONG, ANY, TopicRetention.BYTES, "log.retention.bytes");
-        mapped("retention.ms", LONG, from(-1), TopicRetention.MILLIS, null);
+        mapped(TopicSetting.CLEANUP_POLICY, LIST, someOf("compact", "delete"), "log.cleanup.policy");
+        mapped(TopicSetting.DELETE_RETENTION, LONG, from(0), "log.cleaner.delete.retention.ms");
+        mapped(TopicSetting.MAX_COMPACTION_LAG, LONG, from(0), "log.cleaner.max.compaction.lag.ms");
+        mapped(TopicSetting.MAX_BATCH_BYTES, INT, from(0), "message.max.bytes");
+        mapped(TopicSetting.TIMESTAMP_TYPE, STRING, oneOf("CreateTime", "LogAppendTime"), "log.message.timestamp.type");
+        mapped(TopicSetting.MIN_COMPACTION_LAG, LONG, from(0), "log.cleaner.min.compaction.lag.ms");
+        mapped(TopicSetting.RETENTION_BYTES, LONG, ANY, "log.retention.bytes");
+        mapped(TopicSetting.RETENTION_MILLIS, LONG, from(-1), null);
 
         Check gzipLevel = value -> value.equals("-1") ? null : between(1, 9).problem(value);
         Check codec = oneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer");
@@ -104,7 +97,8 @@ record KnownSetting(
         String problem(String value);
     }
 
-    private static void mapped(String name, SettingType type, Check check, String ours, @Nullable String brokers) {
+    private static void mapped(TopicSetting ours, SettingType type, Check check, @Nullable String brokers) {
+        String name = Objects.requireNonNull(ours.kafkaName());
         TABLE.put(name, new KnownSetting(name, type, check, null, ours, brokers));
     }
 
@@ -173,33 +167,26 @@ record KnownSetting(
      * @param maxBatchBytes the broker's limit
      */
     String toOurs(String value, int maxBatchBytes) {
-        return switch (String.valueOf(ours)) {
-            case CleanupConfig.POLICY -> value.isEmpty() ? CleanupConfig.NONE : value;
-            case CleanupConfig.DELETE_RETENTION, CleanupConfig.MIN_LAG, CleanupConfig.MAX_LAG ->
-                clamp(value, 0, CleanupConfig.MAX_MILLIS);
-            case TopicConfig.MAX_BATCH_BYTES -> clamp(value, TopicConfig.MIN_BATCH_BYTES, maxBatchBytes);
-            case TopicRetention.MILLIS -> retention(value, TopicRetention.MIN_MILLIS, TopicRetention.MAX_MILLIS);
-            case TopicRetention.BYTES -> retention(value, TopicRetention.MIN_BYTES, TopicRetention.MAX_BYTES);
-            default -> value;
-        };
+        if (ours == TopicSetting.CLEANUP_POLICY && value.isEmpty()) {
+            return CleanupConfig.NONE;
+        }
+        if (ours == null || (type != INT && type != LONG)) {
+            return value;
+        }
+        long number = Long.parseLong(value);
+        long max = ours.max(maxBatchBytes);
+        // A retention above the maximum becomes unlimited, so that no record is deleted earlier than requested.
+        boolean isRetention = ours == TopicSetting.RETENTION_MILLIS || ours == TopicSetting.RETENTION_BYTES;
+        return isRetention && (number < 0 || number > max)
+                ? TopicSetting.UNLIMITED
+                : Long.toString(Math.max(ours.min(), Math.min(max, number)));
     }
 
     /** Returns a value of the equivalent in Millrace as Kafka writes it. */
     String fromOurs(String value) {
-        return switch (String.valueOf(ours)) {
-            case CleanupConfig.POLICY -> value.equals(CleanupConfig.NONE) ? "" : value;
-            case CleanupConfig.MAX_LAG -> value.equals(Long.toString(CleanupConfig.MAX_MILLIS)) ? NO_LIMIT : value;
-            default -> value;
-        };
-    }
-
-    private static String clamp(String value, long min, long max) {
-        return Long.toString(Math.max(min, Math.min(max, Long.parseLong(value))));
-    }
-
-    /** A limit above the maximum becomes no limit, so that no record is deleted earlier than requested. */
-    private static String retention(String value, long min, long max) {
-        long limit = Long.parseLong(value);
-        return limit < 0 || limit > max ? UNLIMITED : clamp(value, min, max);
+        if (ours == TopicSetting.CLEANUP_POLICY && value.equals(CleanupConfig.NONE)) {
+            return "";
+        }
+        return ours == TopicSetting.MAX_COMPACTION_LAG && value.equals(Long.toString(ours.max(0))) ? NO_LIMIT : value;
     }
 }

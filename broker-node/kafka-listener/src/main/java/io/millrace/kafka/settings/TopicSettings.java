@@ -3,6 +3,7 @@ package io.millrace.kafka.settings;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.image.TopicSetting;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.kafka.settings.Shown.Source;
 import io.millrace.kafka.settings.Shown.Synonym;
@@ -39,25 +40,25 @@ public record TopicSettings(TopicConfigs configs, int majority) {
         Set<String> foreignReset = new HashSet<>();
         settings.forEach((name, text) -> {
             KnownSetting known = KnownSetting.ALL.get(name);
-            String ours = known == null ? (TopicConfig.isKey(name) ? name : null) : known.ours();
+            TopicSetting ours = known == null ? TopicSetting.of(name) : known.ours();
             if (known != null) {
                 foreignReset.add(name);
             }
             if (text == null) {
                 if (ours != null) {
-                    reset.add(ours);
+                    reset.add(ours.key());
                 }
             } else if (known != null) {
                 String value = known.checked(text);
                 String effective = known.toOurs(value, configs.maxBatchBytes());
                 if (ours != null) {
-                    set.put(ours, effective);
+                    set.put(ours.key(), effective);
                 }
                 if (ours == null || !known.fromOurs(effective).equals(value)) {
                     foreign.put(name, value);
                 }
             } else if (ours != null) {
-                set.put(ours, text.strip());
+                set.put(ours.key(), text.strip());
             } else {
                 throw new IllegalArgumentException("Unknown topic config name: " + KnownSetting.shortened(name));
             }
@@ -74,29 +75,24 @@ public record TopicSettings(TopicConfigs configs, int majority) {
     private SortedMap<String, Shown> shown(
             TopicConfig effective, Map<String, String> set, Map<String, String> foreign) {
         SortedMap<String, Shown> shown = new TreeMap<>();
-        Map<String, String> unset = new TreeMap<>(effective.asMap());
-        Map<String, String> defaults = configs.defaults().asMap();
-        KnownSetting.ALL.forEach((name, known) -> {
-            String ours = known.ours();
+        TopicConfig defaults = configs.defaults();
+        List<KnownSetting> all = new ArrayList<>(KnownSetting.ALL.values());
+        for (TopicSetting own : TopicSetting.values()) {
+            if (own.kafkaName() == null) {
+                all.add(new KnownSetting(own.key(), SettingType.STRING, value -> null, null, own, own.key()));
+            }
+        }
+        for (KnownSetting known : all) {
+            String name = known.name();
+            TopicSetting ours = known.ours();
             if (ours == null) {
                 shown.put(name, shown(known, foreign.get(name), Objects.requireNonNull(known.standard())));
-                return;
+            } else {
+                String value = set.get(ours.key());
+                String standard = known.fromOurs((value == null ? effective : defaults).value(ours));
+                shown.put(name, shown(known, value == null ? null : asSet(known, value, foreign.get(name)), standard));
             }
-            String inForce = Objects.requireNonNull(unset.remove(ours));
-            String value = set.get(ours);
-            String standard = value == null ? inForce : defaults.getOrDefault(ours, inForce);
-            shown.put(
-                    name,
-                    shown(
-                            known,
-                            value == null ? null : asSet(known, value, foreign.get(name)),
-                            known.fromOurs(standard)));
-        });
-        unset.forEach((name, inForce) -> {
-            KnownSetting own = new KnownSetting(name, SettingType.STRING, value -> null, null, name, name);
-            String value = set.get(name);
-            shown.put(name, shown(own, value, value == null ? inForce : defaults.getOrDefault(name, inForce)));
-        });
+        }
         return shown;
     }
 
@@ -135,7 +131,9 @@ public record TopicSettings(TopicConfigs configs, int majority) {
         SortedMap<String, Shown> defaults = new TreeMap<>();
         shown(configs.defaults(), Map.of(), Map.of()).forEach((name, one) -> {
             KnownSetting known = KnownSetting.ALL.get(name);
-            String brokers = name.equals("retention.ms") ? "log.retention.ms" : known == null ? null : known.brokers();
+            String brokers = name.equals(TopicSetting.RETENTION_MILLIS.kafkaName())
+                    ? "log.retention.ms"
+                    : known == null ? null : known.brokers();
             if (brokers != null) {
                 defaults.put(brokers, new Shown(brokers, one.value(), one.type(), one.source(), one.synonyms()));
             }
@@ -148,9 +146,9 @@ public record TopicSettings(TopicConfigs configs, int majority) {
      * does not enforce it. Otherwise returns {@link Integer#MAX_VALUE}.
      */
     public static int maxMessageBytes(Topic topic) {
-        String set = topic.foreignConfig().get(KnownSetting.MAX_MESSAGE_BYTES);
-        String ours = topic.config().get(TopicConfig.MAX_BATCH_BYTES);
-        return set != null && ours != null && Integer.parseInt(ours) == TopicConfig.MIN_BATCH_BYTES
+        String set = topic.foreignConfig().get(TopicSetting.MAX_BATCH_BYTES.kafkaName());
+        String ours = topic.config().get(TopicSetting.MAX_BATCH_BYTES.key());
+        return set != null && ours != null && Integer.parseInt(ours) == TopicSetting.MAX_BATCH_BYTES.min()
                 ? Integer.parseInt(set)
                 : Integer.MAX_VALUE;
     }

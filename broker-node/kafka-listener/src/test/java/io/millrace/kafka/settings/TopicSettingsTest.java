@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.image.TopicSetting;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.name.Namespace;
 import io.millrace.replication.state.Retention;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class TopicSettingsTest {
     private static final int MAX_BATCH_BYTES = 16 << 20;
@@ -44,7 +46,7 @@ class TopicSettingsTest {
 
     private Topic topicWith(String name, String value) {
         TopicChanges.Settings wanted = settings.wanted(Map.of(name, value));
-        assertThat(TopicConfig.fault("", wanted.set(), MAX_BATCH_BYTES)).isNull();
+        assertThat(TopicConfig.parse("", wanted.set(), MAX_BATCH_BYTES)).isEqualTo(wanted.set());
         return topic(wanted.set(), wanted.foreign());
     }
 
@@ -118,6 +120,13 @@ class TopicSettingsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> settings.wanted(Map.of(name, value)))
                 .withMessageContaining(name);
+    }
+
+    @ParameterizedTest
+    @EnumSource(TopicSetting.class)
+    void eachDeclaredSettingIsShown(TopicSetting setting) {
+        assertThat(settings.shown(topic(Map.of(), Map.of())))
+                .containsKey(Objects.requireNonNullElse(setting.kafkaName(), setting.key()));
     }
 
     @Test

@@ -15,7 +15,7 @@ import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
-import io.millrace.broker.metadata.image.TopicQuantities;
+import io.millrace.broker.metadata.image.TopicSetting;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.broker.metadata.replica.TopicEntries.Alteration;
@@ -219,9 +219,8 @@ public record Topics(
 
     /** Checks settings, and returns them as they are stored. */
     private Map<String, String> checkedConfig(String resource, Map<String, String> wanted) {
-        Map<String, String> config = TopicQuantities.plain(wanted);
-        throwIf(TopicConfig.fault(resource, config, limits.maxBatchBytes()));
-        if (CleanupConfig.NONE.equals(config.get(CleanupConfig.POLICY))) {
+        Map<String, String> config = TopicConfig.parse(resource, wanted, limits.maxBatchBytes());
+        if (CleanupConfig.NONE.equals(TopicSetting.CLEANUP_POLICY.text(config))) {
             Formats.require(Formats.THIRD, metadata.image(), "A topic without a cleanup policy");
         }
         return config;
@@ -384,7 +383,7 @@ public record Topics(
         Topic topic = partitions.topic(Caller.BROKER.in(caller.namespace()), change.name());
         TopicChanges.Settings wanted = change.settings();
         Map<String, String> set = checkedConfig(topic.resource(), wanted.set());
-        throwIf(TopicConfig.unknownKey(topic.resource(), wanted.reset()));
+        TopicConfig.requireKeys(topic.resource(), wanted.reset());
         if (wanted.hasForeign()) {
             Formats.require(Formats.SECOND, metadata.image(), "A change of Kafka's own settings");
         }

@@ -1,0 +1,224 @@
+package io.millrace.broker.metadata.image;
+
+import com.google.common.primitives.Longs;
+import io.millrace.text.Durations;
+import io.millrace.text.Sizes;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Declares each topic setting: its key, Kafka's name, allowed values, default and meaning. Validation, the effective
+ * values, Kafka's listener and the reference page follow from here. Pure.
+ */
+@SuppressWarnings("ImmutableEnumChecker") // all forms are immutable records
+public enum TopicSetting {
+    CLEANUP_POLICY(
+            "cleanup.policy",
+            "cleanup.policy",
+            new Choice(
+                    List.of("delete", "compact", "compact,delete", "none"),
+                    text -> text.replace(" ", "").replace("delete,compact", "compact,delete")),
+            "delete",
+            "`delete` removes records that exceed the retention limits. `compact` keeps the latest record of each key."
+                    + " `none` keeps all records, and requires formats 3."),
+    DELETE_RETENTION(
+            "delete.retention.millis",
+            "delete.retention.ms",
+            Quantity.millis(0, days(3_650)),
+            "86400000",
+            "Minimum time for which compaction keeps a tombstone."),
+    MAX_BATCH_BYTES(
+            "max.batch.bytes",
+            "max.message.bytes",
+            Quantity.bytes(1_024, Integer.MAX_VALUE),
+            "4194304",
+            "Maximum size of a record batch, including its header."),
+    MAX_COMPACTION_LAG(
+            "max.compaction.lag.millis",
+            "max.compaction.lag.ms",
+            Quantity.millis(0, days(3_650)),
+            "86400000",
+            "Maximum time between two compactions of a partition that has new records."),
+    ID_WINDOW(
+            "message.id.window.millis",
+            null,
+            Quantity.millis(1_000, days(7)).or("0", "no deduplication"),
+            "0",
+            "Deduplication window. A record is not stored if one with the same message id was stored within this time."),
+    MIN_COMPACTION_LAG(
+            "min.compaction.lag.millis",
+            "min.compaction.lag.ms",
+            Quantity.millis(0, days(3_650)),
+            "0",
+            "Minimum age of a record, by its timestamp, before it can be compacted."),
+    UNCONSUMED_BYTES(
+            "retain.unconsumed.bytes",
+            null,
+            Quantity.bytes(1_024, 1L << 50).or("0", "not set"),
+            "0",
+            "Keeps expired records that a group or queue has not consumed, until the partition reaches this size."),
+    UNCONSUMED_MILLIS(
+            "retain.unconsumed.millis",
+            null,
+            Quantity.millis(1_000, days(36_500)).or("0", "not set"),
+            "0",
+            "Keeps expired records that a group or queue has not consumed, until they reach this age."),
+    RETENTION_BYTES(
+            "retention.bytes",
+            "retention.bytes",
+            Quantity.bytes(1_024, 1L << 50).or(TopicSetting.UNLIMITED, "unlimited"),
+            null,
+            "Maximum size of each partition. The oldest records expire first. The default is the broker setting"
+                    + " `defaults.retention-bytes`."),
+    RETENTION_MILLIS(
+            "retention.millis",
+            "retention.ms",
+            Quantity.millis(1_000, days(36_500)).or(TopicSetting.UNLIMITED, "unlimited"),
+            null,
+            "Maximum age of a record, measured from its append. The default is the broker setting"
+                    + " `defaults.retention-time`."),
+    TIMESTAMP_TYPE(
+            "timestamp.type",
+            "message.timestamp.type",
+            new Choice(List.of("CreateTime", "LogAppendTime"), TopicConfig.Timestamps::canonical),
+            "CreateTime",
+            "Whether a record keeps the producer's timestamp, or gets the broker's time when it is appended.");
+
+    /** The value of a retention setting that has no limit. */
+    public static final String UNLIMITED = "-1";
+
+    private static final Pattern NUMBER = Pattern.compile("-?\\d+");
+
+    private final String key;
+    private final @Nullable String kafkaName;
+    private final Form form;
+    private final @Nullable String defaultValue;
+    private final String meaning;
+
+    TopicSetting(String key, @Nullable String kafkaName, Form form, @Nullable String defaultValue, String meaning) {
+        this.key = key;
+        this.kafkaName = kafkaName;
+        this.form = form;
+        this.defaultValue = defaultValue;
+        this.meaning = meaning;
+    }
+
+    private sealed interface Form {}
+
+    /** @param canonical converts another spelling of a value */
+    private record Choice(List<String> values, UnaryOperator<String> canonical) implements Form {}
+
+    /** @param special a value outside the range that is allowed too */
+    private record Quantity(
+            boolean isBytes, long min, long max, @Nullable String special, String specialMeaning) implements Form {
+        static Quantity millis(long min, long max) {
+            return new Quantity(false, min, max, null, "");
+        }
+
+        static Quantity bytes(long min, long max) {
+            return new Quantity(true, min, max, null, "");
+        }
+
+        Quantity or(String value, String meaning) {
+            return new Quantity(isBytes, min, max, value, meaning);
+        }
+    }
+
+    private static long days(long count) {
+        return count * 24 * 3_600_000;
+    }
+
+    /** Returns the setting with this key; null: there is none. */
+    public static @Nullable TopicSetting of(String key) {
+        return Arrays.stream(values())
+                .filter(setting -> setting.key.equals(key))
+                .findAny()
+                .orElse(null);
+    }
+
+    public String key() {
+        return key;
+    }
+
+    /** Returns the name in Kafka; null: Kafka has no such setting. */
+    public @Nullable String kafkaName() {
+        return kafkaName;
+    }
+
+    /** Returns null if the default is a setting of the broker. */
+    @Nullable
+    String defaultValue() {
+        return defaultValue;
+    }
+
+    String meaning() {
+        return meaning;
+    }
+
+    /** Returns the value among a topic's stored settings in its canonical spelling, or the default. */
+    public String text(Map<String, String> stored) {
+        String value = Objects.requireNonNull(stored.getOrDefault(key, defaultValue));
+        return form instanceof Choice choice ? choice.canonical().apply(value) : value;
+    }
+
+    long number(Map<String, String> stored) {
+        return Long.parseLong(text(stored));
+    }
+
+    /** Returns the minimum of a numeric setting, apart from its special value. */
+    public long min() {
+        return ((Quantity) form).min();
+    }
+
+    /** Returns the maximum of a numeric setting on a broker with this limit for batches. */
+    public long max(int batchLimitBytes) {
+        return this == MAX_BATCH_BYTES ? batchLimitBytes : ((Quantity) form).max();
+    }
+
+    /** Describes the allowed values. */
+    String allowed(int batchLimitBytes) {
+        if (form instanceof Quantity quantity) {
+            String bytes = this == MAX_BATCH_BYTES
+                    ? " bytes (the broker's limits.max-batch-bytes)"
+                    : " bytes for each partition";
+            return (quantity.special() == null ? "" : quantity.special() + " (" + quantity.specialMeaning() + "), or ")
+                    + min() + " to " + max(batchLimitBytes) + (quantity.isBytes() ? bytes : " milliseconds");
+        }
+        return "'" + String.join("' or '", ((Choice) form).values()) + "'";
+    }
+
+    /**
+     * Validates a value, and returns it as it is stored. Sizes and durations become plain numbers, which every release
+     * reads: {@code 7d} becomes 604800000.
+     *
+     * @throws IllegalArgumentException with the reason why the value is invalid
+     */
+    String parse(String text, int batchLimitBytes) {
+        String value = text.strip();
+        if (form instanceof Quantity quantity && !NUMBER.matcher(value).matches()) {
+            value = Long.toString(
+                    quantity.isBytes()
+                            ? Sizes.parse(value)
+                            : Durations.parse(value, ChronoUnit.MILLIS).toMillis());
+        }
+        if (!isAllowed(value, batchLimitBytes)) {
+            throw new IllegalArgumentException("'" + value + "' is invalid");
+        }
+        return value;
+    }
+
+    private boolean isAllowed(String value, int batchLimitBytes) {
+        if (form instanceof Choice choice) {
+            return choice.values().contains(choice.canonical().apply(value));
+        }
+        Long number = Longs.tryParse(value);
+        return value.equals(((Quantity) form).special())
+                || (number != null && min() <= number && number <= max(batchLimitBytes));
+    }
+}
