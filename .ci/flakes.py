@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
 
-# Besides the classes that docs/reference/guarantees.md names, a test is strict by its class or package, or by a word of its name.
+# Besides the classes that docs/internals/testing.md names, a test is strict by its class or package, or by a word of its name.
 STRICT_CLASS = re.compile(r"IT$|\.(access|login|security|tls)\.|Acl|Login|Right|Revo[ck]|Secur|Tls|Kill|Crash|Histor(ies|yChecker)")
 STRICT_WORD = re.compile(
     r"los(es?|s|t|ing)|survives?|gaps?|duplicat.*|twice|once|(re)?order(s|ed|ing)?|acknowledg.*|acks?|acked|confirm.*"
@@ -57,7 +57,7 @@ def flakes(root: Path) -> Iterator[Flake]:
 
 def main() -> int:
     root = Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).parent.parent
-    page = (root / "docs/reference/guarantees.md").read_text(encoding="utf-8")
+    page = (root / "docs/internals/testing.md").read_text(encoding="utf-8")
     guaranteed = frozenset(re.findall(r"\b[A-Z]\w+(?:Test|IT)\b", page))
     found = list(flakes(root))
     strict = [flake for flake in found if flake.is_strict(guaranteed)]

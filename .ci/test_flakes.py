@@ -15,8 +15,8 @@ PORT_TAKEN = '<flakyError type="java.net.BindException" message="Address already
 def run(class_name: str, method: str, attempt: str) -> subprocess.CompletedProcess[str]:
     with tempfile.TemporaryDirectory() as folder:
         root = Path(folder)
-        (root / "docs").mkdir()
-        (root / "docs/reference/guarantees.md").write_text("*Tests.* `ShardLogTest`", encoding="utf-8")
+        (root / "docs/internals").mkdir(parents=True)
+        (root / "docs/internals/testing.md").write_text("*Tests.* `ShardLogTest`", encoding="utf-8")
         reports = root / "module/target/failsafe-full-reports"
         reports.mkdir(parents=True)
         case = f'<testcase classname="io.millrace.{class_name}" name="{method}">{attempt}</testcase>'

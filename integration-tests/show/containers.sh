@@ -1,5 +1,5 @@
 #!/bin/bash
-# Shows that the image, the compose file, the chart and the systemd unit work secured and open, by the commands of docs/operate/deploy.md.
+# Shows that the image, the compose file, the chart and the systemd unit work secured and open, by the commands of docs/operate/{deploy,containers,kubernetes}.md.
 # No container engine, kubelet or systemd runs: deploy/check stands in for them. That page says what this covers, and what not.
 #
 #   integration-tests/show/containers.sh                  every point, with the archive that deploy/release.sh has built
@@ -49,8 +49,8 @@ helm() { standin helm "$@"; }
 kubectl() { standin kubectl "$@"; }
 systemctl() { standin systemctl "$@"; }
 
-block() { # HEADING NUMBER: a block of commands of docs/operate/deploy.md, without those that build and install the release
-  sed -n "/^##* $1\$/,\$p" "$PROJECT/docs/operate/deploy.md" | awk -v wanted="$2" '/^```/ { fences++; next } fences == 2 * wanted - 1' |
+block() { # HEADING NUMBER: a block of commands of docs/operate/{deploy,containers,kubernetes}.md, without those that build and install the release
+  sed -n "/^##* $1\$/,\$p" "$PROJECT"/docs/operate/{deploy,containers,kubernetes}.md | awk -v wanted="$2" '/^```/ { fences++; next } fences == 2 * wanted - 1' |
     grep -vE '^(deploy/release.sh|apt install)'
 }
 follow() { # COMMANDS: runs each line, and answers a question for the password

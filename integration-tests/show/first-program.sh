@@ -41,7 +41,7 @@ block() { # PAGE LANGUAGE TEXT
   python3 - "$HOME_OF_RELEASE" "$@" <<'PYTHON'
 import pathlib, re, sys
 home, page, language, text = sys.argv[1:]
-for code in re.findall(rf"```{language}\n(.*?)```", pathlib.Path(home, "docs", page).read_text(), re.DOTALL):
+for code in re.findall(rf"```{language}\n(.*?)```", pathlib.Path(home, "docs", "develop", page).read_text(), re.DOTALL):
     if text in code:
         print(code.replace("/opt/millrace", home), end="")
         break
@@ -178,16 +178,14 @@ boot4() { boot 4.2.1; }
 python() {
   python3 -m venv .venv && .venv/bin/pip install -q grpcio grpcio-tools || return
   .venv/bin/python -m grpc_tools.protoc -I"$HOME_OF_RELEASE/proto/src/main/protobuf" --python_out=. --grpc_python_out=. "$HOME_OF_RELEASE"/proto/src/main/protobuf/millrace/v1/*.proto
-  block clients.md python "class Publisher" > orders.py
-  block clients.md python "class Worker" > worker.py
+  cp "$HOME_OF_RELEASE"/integration-tests/clients/python/{orders,worker}.py .
   .venv/bin/python orders.py "$BOOTSTRAP" && { .venv/bin/python -u worker.py python-emails orders "$BOOTSTRAP" & echo $! > program.pid; wait; }
 }
 
 node_js() {
   npm install --silent --no-audit --no-fund @grpc/grpc-js @grpc/proto-loader
   cp -r "$HOME_OF_RELEASE/proto/src/main/protobuf/millrace" .
-  block clients.md js "async function publish" > orders.js
-  block clients.md js "function connect" > worker.js
+  cp "$HOME_OF_RELEASE"/integration-tests/clients/node/{orders,worker}.js .
   node orders.js "$BOOTSTRAP" && { node worker.js node-emails orders "$BOOTSTRAP" & echo $! > program.pid; wait; }
 }
 

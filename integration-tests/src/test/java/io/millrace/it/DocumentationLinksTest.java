@@ -30,6 +30,17 @@ final class DocumentationLinksTest {
         assertThat(broken(HOME)).isEmpty();
     }
 
+    /** The index also defines the navigation of the site. */
+    @Test
+    void theIndexListsEveryPage() throws IOException {
+        Path docs = HOME.resolve("docs");
+        String index = Files.readString(docs.resolve("README.md"));
+        assertThat(pages(HOME))
+                .filteredOn(page -> docs.equals(page.resolve("../..").normalize()))
+                .isNotEmpty()
+                .allSatisfy(page -> assertThat(index).contains("](" + docs.relativize(page) + ")"));
+    }
+
     @Test
     void holdInTheArchiveAndThePackage(@TempDir Path directory) throws Exception {
         Process release = new ProcessBuilder(HOME + "/deploy/release.sh", "--documents", directory.toString())

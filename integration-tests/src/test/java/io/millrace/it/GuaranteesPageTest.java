@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every test that docs/reference/guarantees.md names exists, and each section names one that the first stage of the build runs. */
+/** docs/internals/testing.md has a section for each guarantee. Its tests exist, and the first stage of the build runs one of each section. */
 final class GuaranteesPageTest {
     private static final Path HOME = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern SECTION = Pattern.compile("(?m)^## (?=\\d)");
@@ -23,14 +23,12 @@ final class GuaranteesPageTest {
     @Test
     void eachSectionHasATestOfTheFirstStage() throws IOException {
         Map<String, String> sources = sources();
-        List<String> sections = SECTION.splitAsStream(Files.readString(HOME.resolve("docs/reference/guarantees.md")))
-                .skip(1)
-                .toList();
+        List<String> sections = sections("docs/internals/testing.md");
         assertThat(sections).hasSizeGreaterThan(10);
         for (String section : sections) {
             List<String> tests =
                     TEST.matcher(section).results().map(test -> test.group(1)).toList();
-            String title = section.lines().findFirst().orElseThrow();
+            String title = title(section);
             assertThat(tests)
                     .as("tests that do not exist, of: " + title)
                     .filteredOn(test -> !sources.containsKey(test))
@@ -40,6 +38,24 @@ final class GuaranteesPageTest {
                     .filteredOn(test -> !LEFT_OUT.matcher(sources.get(test)).find())
                     .isNotEmpty();
         }
+    }
+
+    @Test
+    void eachGuaranteeHasASection() {
+        assertThat(sections("docs/internals/testing.md").stream()
+                        .map(GuaranteesPageTest::title)
+                        .toList())
+                .isEqualTo(sections("docs/reference/guarantees.md").stream()
+                        .map(GuaranteesPageTest::title)
+                        .toList());
+    }
+
+    private static List<String> sections(String page) {
+        return SECTION.splitAsStream(read(HOME.resolve(page))).skip(1).toList();
+    }
+
+    private static String title(String section) {
+        return section.lines().findFirst().orElseThrow();
     }
 
     /** The source of each test class, by its simple name. */

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What docs/develop/java.md shows: every example compiles, the first program runs, and the tables list every setting. */
+/** The examples of docs/develop/java.md compile, its first program runs, and client-settings.md lists every setting. */
 @Timeout(400)
 @ExtendWith(MillraceExtension.class)
 class JavaPageTest {
@@ -81,7 +81,7 @@ class JavaPageTest {
         List<Throwable> refusals = List.of(
                 catchThrowable(() -> ClientConfig.fromProperties(unknown)),
                 catchThrowable(() -> client.subscribe("orders").with(unknown)));
-        String page = page();
+        String page = Files.readString(Path.of("../docs/reference/client-settings.md"));
         for (Throwable refusal : refusals) {
             String known = String.valueOf(refusal.getMessage()).replaceFirst("(?s).*known are \\[(.*)]", "$1");
             assertThat(known.split(", "))

@@ -33,7 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The arrows of docs/internals/design.md, held. A rule that fails names the class and the line. */
+/** Enforces the dependencies of docs/internals/overview.md. A rule that fails names the class and the line. */
 @AnalyzeClasses(packages = "io.millrace", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
 
