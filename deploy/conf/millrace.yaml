@@ -1,288 +1,303 @@
-# Settings of a Millrace broker. Those behind a # have their default: take it away to change one.
-# docs/reference/configuration.md says their forms and ranges, docs/operate/operations.md how to run a cluster.
-# Rendered from io.millrace.broker.config.Settings; a test compares.
+# Millrace broker configuration. Commented-out settings show their defaults; remove the # to change one.
+# See docs/reference/configuration.md for types and valid values, and docs/operate/ for running a cluster.
+# Generated from io.millrace.broker.config.Settings.
 
-# Where everything is stored. Required; one broker per directory.
+# Directory in which the broker stores all its data. Required. Each broker needs its own directory.
 data-directory: /var/lib/millrace
 
-# Address that the gRPC and HTTP ports listen on. A new broker on another address than loopback is secured:
-# see security.
+# Address that the gRPC and HTTP ports listen on. If it is not a loopback address, a new broker requires TLS
+# and authentication by default; see the setting security.
 #listen.host: 127.0.0.1
 
-# gRPC port; 0 takes a free one.
+# Port for gRPC clients. 0 picks a free port.
 #listen.port: 7070
 
-# Host name that clients connect to. Empty: listen.host, or the name of this machine if the broker listens on
-# all addresses (0.0.0.0).
+# Host name that the broker advertises to clients. If empty, listen.host is used, or the host name of this
+# machine if the broker listens on all addresses (0.0.0.0).
 #listen.advertised-host:
 
-# Port that clients connect to. 0: the gRPC port.
+# gRPC port that the broker advertises to clients. 0 means the port that it listens on.
 #listen.advertised-port: 0
 
-# HTTP port of the console, /metrics, /livez and /readyz. 0: any free port.
+# HTTP port for the console, /metrics, /livez and /readyz. 0 picks a free port.
 #http.port: 7071
 
-# Host names under which the console of a broker without logins answers other machines and proxies, separated
-# by commas; * for any name. Everyone who reaches the HTTP port then has full access. Empty: only this
-# machine.
+# Comma-separated host names under which other machines and proxies can reach the console of a broker without
+# authentication; * allows any name. Anyone who can reach the HTTP port then has full access. If empty, the
+# console is available only on this machine.
 #http.console-hosts:
 
-# Id of the broker's cluster (a UUID). Empty: the id in the data directory, or a new one for a new directory.
+# ID of the cluster (a UUID). If empty, the ID in the data directory is used, or one is generated for a new
+# directory.
 #cluster.id:
 
-# Id of this broker. An id is never reused in a cluster.
+# ID of this broker. An ID cannot be reused within a cluster.
 #cluster.broker-id: 1
 
 # Rack or availability zone of this broker.
 #cluster.rack:
 
-# Addresses of brokers of the cluster, as host:port of their cluster.port, separated by commas. A new cluster
-# starts with 1, 3 or 5 brokers that all have the same list, which includes themselves. A broker that joins
-# later lists some running brokers. Empty: the broker is standalone.
+# Comma-separated addresses (host:port, with the port of cluster.port) of brokers in the cluster. A new
+# cluster starts with 1, 3 or 5 brokers, which all use the same list and are all included in it. A broker that
+# joins later lists some running brokers. If empty, the broker is standalone.
 #cluster.seeds:
 
-# Address that the three cluster ports listen on. Empty: listen.host. Other brokers of a secured cluster must
-# show certificates; else use a closed network.
+# Address that the three inter-broker ports listen on. If empty, listen.host is used. In a secured cluster,
+# brokers authenticate with certificates; otherwise use a private network.
 #cluster.host:
 
-# Host name that other brokers connect to. Empty: cluster.host, or the name of this machine if the broker
-# listens on all addresses (0.0.0.0).
+# Host name that the broker advertises to other brokers. If empty, cluster.host is used, or the host name of
+# this machine if the broker listens on all addresses (0.0.0.0).
 #cluster.advertised-host:
 
-# Port for other brokers: joining and metadata. The three cluster ports are open only if cluster.seeds is set.
+# Inter-broker port for joining the cluster and for metadata. The three inter-broker ports are opened only if
+# cluster.seeds is set.
 #cluster.port: 7072
 
-# Port for Raft between brokers. It is part of the replicated configuration: do not change it later.
+# Inter-broker port for Raft. It is stored in the replicated configuration, so do not change it after the
+# first start.
 #cluster.raft-port: 7073
 
-# Port for record data between brokers.
+# Inter-broker port for replicating record data.
 #cluster.payload-port: 7074
 
-# Number of entries that a shard's log keeps for replicas that are behind or new. Each needs some hundred
-# bytes of memory; the number is reduced if all shards together would need more than an eighth of the heap. A
-# replica that needs earlier entries copies the shard from its leader.
+# Number of Raft log entries that each shard retains for new or lagging replicas. An entry uses a few hundred
+# bytes of memory, and the number is reduced if all shards together would use more than an eighth of the heap.
+# A replica that needs older entries copies the whole shard from the leader.
 #cluster.retained-entries: 200000
 
-# Maximum size of the record data that these entries keep on the disk, for each shard.
+# Maximum size of the record data that each shard retains on disk for new or lagging replicas; see
+# cluster.retained-entries.
 #cluster.retained-bytes: 2GiB
 
-# Maximum rate in bytes per second at which this broker copies shards from other brokers, for all copies
-# together. Data that is already present counts too.
+# Maximum total rate, in bytes per second, at which this broker copies shards from other brokers. Data that
+# the broker already has also counts towards the limit.
 #cluster.copy-rate: 64MiB
 
-# Number of data shards of a new broker; in a new cluster, for each seed. A shard is one Raft group with many
-# partitions. auto: a quarter of the processors, at least 1 and at most 2. The value has no effect on an
-# existing data directory.
+# Number of data shards of a new standalone broker, or per seed broker of a new cluster. A shard is a Raft
+# group that holds many partitions. auto is a quarter of the CPUs, at least 1 and at most 2. The setting has
+# no effect on an existing data directory.
 #storage.shards: auto
 
 # Maximum size of a segment file.
 #storage.segment-bytes: 256MiB
 
-# Free disk space below which appends are refused (STORAGE_FULL).
+# Minimum free disk space. Below it, writes are rejected with STORAGE_FULL.
 #storage.disk-reserve: 1GiB
 
-# Maximum rate in bytes per second, for all shards together, at which live data is copied out of mostly dead
-# or scattered segment files, so that these can be deleted.
+# Maximum total rate, in bytes per second, at which the broker copies live data out of fragmented or mostly
+# obsolete segment files so that they can be deleted.
 #storage.rewrite-rate: 32MiB
 
-# Rate in bytes per second, for all shards together, at which the broker reads all its data to find damage
-# while other replicas can still repair it. 0: never.
+# Total rate, in bytes per second, at which the broker scrubs its data: it reads all files to detect
+# corruption while other replicas can still repair it. 0 disables scrubbing.
 #storage.scrub-rate: 8MiB
 
-# Time between the starts of two such passes. If a pass takes longer, the next one starts at once.
+# Interval between the starts of two scrub passes. If a pass takes longer, the next one starts immediately.
 #storage.scrub-interval: 1d
 
-# Maximum size of a batch or message, and upper limit of the topic setting max.batch.bytes.
+# Maximum size of a batch or message. It is also the upper limit of the topic setting max.batch.bytes.
 #limits.max-batch-bytes: 16MiB
 
-# Maximum size of the record data in a fetch response, even if the client requests more. A larger first batch
-# is still sent.
+# Maximum size of the record data in a fetch response, even if the client requests more. The first batch is
+# returned even if it exceeds the limit.
 #limits.max-response-bytes: 4MiB
 
-# Maximum size of all requests and responses that the broker holds at a time. Beyond it, flow control makes
-# clients wait. The limits for incomplete requests, parsed requests, queues and members of groups follow from
-# it. auto: a fifth of the heap, at most a third of the heap above 160MiB, and at least 16MiB.
+# Maximum total size of the requests and responses that the broker holds in memory. At the limit, the broker
+# applies backpressure to clients. The memory limits for incomplete requests, parsed requests, queues and
+# group members are derived from it. auto is a fifth of the heap, but at most a third of (heap - 160MiB), and
+# at least 16MiB.
 #limits.bytes-in-flight: auto
 
-# Maximum number of open calls (streams) on one connection.
+# Maximum number of concurrent gRPC calls (streams) per connection.
 #limits.max-calls-per-connection: 256
 
-# Maximum number of partitions of a topic.
+# Maximum number of partitions per topic.
 #limits.max-partitions-per-topic: 10000
 
-# Maximum number of connections at each port for clients: gRPC, HTTP, Kafka and AMQP. Further ones are closed
-# at once. The limit of open files can allow fewer; the start log names that number.
+# Maximum number of connections on each client port (gRPC, HTTP, Kafka and AMQP). Additional connections are
+# closed immediately. The open file limit may reduce this number; the broker logs the effective limit at
+# startup.
 #limits.connections: 10000
 
-# Maximum number of connections from one address at each of these ports. 0: no separate limit, because all
-# clients behind a load balancer, NAT or sidecar share one address. If clients connect directly, 1000 is a
-# good value.
+# Maximum number of connections from one IP address on each client port. 0 disables the limit, which is the
+# default because clients behind a load balancer, NAT or sidecar share one address. If clients connect
+# directly, 1000 is a good value.
 #limits.connections-per-address: 0
 
-# Maximum number of connections to a secured broker whose clients have not logged in yet, at all ports for
-# clients together. A further one closes the oldest. Each is closed after 10 seconds.
+# Maximum number of connections to a secured broker that have not authenticated yet, across all client ports.
+# At the limit, a new connection closes the oldest one. A connection that does not authenticate within 10
+# seconds is closed.
 #limits.connections-without-login: 1000
 
-# Maximum number of partitions of all topics in the cluster. Topics that would exceed it are not created. Use
+# Maximum total number of partitions in the cluster. Creating a topic fails if it would exceed the limit. Use
 # the same value on all brokers.
 #limits.partitions: 500000
 
-# Maximum number of groups in the cluster, divided equally among the data shards. Further groups are not
-# created. Use the same value on all brokers. A name counts once for each 249 characters. At the limit, groups
-# of Kafka clients without members and offsets are deleted.
+# Maximum number of consumer groups in the cluster, divided equally among the data shards. At the limit, Kafka
+# groups without members and committed offsets are deleted, and otherwise creating a group fails. A group
+# counts once for every 249 characters of its name. Use the same value on all brokers.
 #limits.groups: 100000
 
-# Time without a write after which a partition deletes the state of an idempotent producer. Later batches of
-# this producer fail with SESSION_EXPIRED until it opens a new session, and copies of its earlier batches are
-# no longer recognised.
+# How long a partition keeps the state of an idempotent producer after its last write. After that, batches
+# from the producer fail with SESSION_EXPIRED until it opens a new session, and duplicates of its earlier
+# batches are no longer detected.
 #limits.producer-expiry: 7d
 
-# Time for which a slow client may hold memory that other clients wait for. Then it loses its connection or
-# stream. A client that stops within a request has a tenth of this time.
+# How long a slow client may hold memory that other clients are waiting for before its connection or stream is
+# closed. For a client that stalls in the middle of a request, the limit is a tenth of this time.
 #limits.stall-time: 30s
 
-# Default number of partitions of a new topic. auto: 4, and 1 for topics that Kafka's clients create.
+# Default number of partitions of a new topic. auto is 4, or 1 for topics created by Kafka clients.
 #defaults.partitions: auto
 
-# Default placement of a new topic: ranges, or modulo, which assigns keys to partitions as Kafka's Java
-# producer does. Topics that Kafka's clients create always have modulo.
+# How a new topic maps keys to partitions by default. With ranges, each partition owns a range of key hashes.
+# modulo is the partitioning of the Kafka Java producer. Topics created by Kafka clients always use modulo.
 #defaults.placement: ranges
 
-# Timeout of requests for which the client sets no deadline.
+# Timeout for requests that have no client deadline.
 #defaults.request-timeout: 30s
 
-# Default of the topic setting retention.millis: the time from a record's append until it expires. 0s: never.
-# Use the same value on all brokers.
+# Default for the topic setting retention.millis: how long a record is retained after it is appended. 0s means
+# no time limit. Use the same value on all brokers.
 #defaults.retention-time: 0s
 
-# Default of the topic setting retention.bytes: the maximum size of a partition. Older records are deleted. 0:
-# no limit. Use the same value on all brokers.
+# Default for the topic setting retention.bytes: the size of a partition above which its oldest records are
+# deleted. 0 means no size limit. Use the same value on all brokers.
 #defaults.retention-bytes: 0
 
-# Port for clients that use Apache Kafka's protocol. 0: any free port. -1: none. auto: 9092 on loopback, or
-# none if that is in use, if listen.port is 0, on a secured broker, in a cluster, and until an upgrade from
-# formats 2 is finalised. Set it on all brokers of a cluster or on none.
+# Port for Kafka clients. 0 picks a free port, and -1 disables the listener. auto is 9092 on the loopback
+# address, but disables the listener if that port is in use, if listen.port is 0, if the broker is secured or
+# in a cluster, or until an upgrade from formats 2 is finalised. In a cluster, set it on all brokers or on
+# none.
 #kafka.port: auto
 
-# Address that the Kafka port listens on, unless kafka.port is auto. Empty: listen.host.
+# Address that the Kafka port listens on. If empty, listen.host is used. Ignored if kafka.port is auto.
 #kafka.host:
 
-# Host name that Kafka clients connect to. Empty: the value of listen.advertised-host.
+# Host name that the broker advertises to Kafka clients. If empty, listen.advertised-host is used.
 #kafka.advertised-host:
 
-# Port that Kafka clients connect to. 0: the Kafka port.
+# Port that the broker advertises to Kafka clients. 0 means the Kafka port that it listens on.
 #kafka.advertised-port: 0
 
-# Second port for Kafka clients, in networks that reach the brokers at other addresses. 0: any free port. -1:
-# none. Needs kafka.port. Set it on all brokers of a cluster or on none.
+# Port of a second Kafka listener, for clients in networks that reach the brokers at different addresses. 0
+# picks a free port, and -1 disables the listener. Requires kafka.port. In a cluster, set it on all brokers or
+# on none.
 #kafka.outside-port: -1
 
-# Host name that Kafka clients of kafka.outside-port connect to. Empty: that of kafka.port.
+# Host name that the broker advertises to Kafka clients on kafka.outside-port. If empty, the host name
+# advertised on kafka.port is used.
 #kafka.outside-advertised-host:
 
-# Port that Kafka clients of kafka.outside-port connect to. 0: kafka.outside-port.
+# Port that the broker advertises to Kafka clients on kafka.outside-port. 0 means the port that this listener
+# listens on.
 #kafka.outside-advertised-port: 0
 
-# Whether a topic is created when a Kafka client requests one that does not exist and permits its creation:
-# true or false.
+# Whether to create a topic automatically when a Kafka client that allows auto-creation requests a topic that
+# does not exist.
 #kafka.auto-create-topics: true
 
-# Time without requests after which a Kafka connection is closed.
+# How long a Kafka connection may be idle before the broker closes it.
 #kafka.idle-time: 10m
 
-# Maximum size of a Produce request, which may hold a batch for each partition. A larger one closes its
-# connection. One batch of limits.max-batch-bytes always fits. auto: 100MiB, at most a third of the heap above
-# 160MiB.
+# Maximum size of a Produce request, which may contain one batch per partition. The broker closes a connection
+# that sends a larger request. A single batch of limits.max-batch-bytes is always accepted. auto is 100MiB,
+# but at most a third of (heap - 160MiB).
 #kafka.max-request-bytes: auto
 
-# Threads that serve the connections of Kafka clients. auto: a quarter of the processors, at least 1.
+# Number of network threads for Kafka connections. auto is a quarter of the CPUs, at least 1.
 #kafka.threads: auto
 
-# Maximum number of members of a group of Kafka clients.
+# Maximum number of members in a Kafka consumer group.
 #kafka.group-max-members: 1000
 
-# Time that an empty group of Kafka clients waits for further members before its first assignment.
+# How long the coordinator waits for more members to join an empty Kafka consumer group before the first
+# rebalance.
 #kafka.group-initial-delay: 200ms
 
-# Port for clients of RabbitMQ (AMQP 0-9-1). 0: any free port. -1: none. auto: 5672 on loopback, or none if
-# that is in use, if listen.port is 0, and on a secured broker.
+# Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. auto is 5672 on
+# the loopback address, but disables the listener if that port is in use, if listen.port is 0, or if the
+# broker is secured.
 #amqp.port: auto
 
-# Address that the AMQP port listens on, unless amqp.port is auto. Empty: listen.host on a secured broker,
-# otherwise loopback.
+# Address that the AMQP port listens on. If empty, a secured broker uses listen.host, and any other broker
+# uses the loopback address. Ignored if amqp.port is auto.
 #amqp.host:
 
-# Product name that the broker reports to AMQP clients. Some clients use RabbitMQ's extensions only with its
-# name: with another name, Celery's tasks with a countdown block their workers.
+# Product name that the broker reports to AMQP clients. Some clients enable RabbitMQ extensions only if the
+# name is RabbitMQ. For example, with any other name, Celery tasks with a countdown block their workers.
 #amqp.product: RabbitMQ
 
-# Heartbeat interval that the broker proposes to AMQP clients, rounded up to seconds. The client's answer
-# applies. 0s: none.
+# Heartbeat interval that the broker proposes to AMQP clients, rounded up to whole seconds. The value that the
+# client returns is used. 0s proposes no heartbeats.
 #amqp.heartbeat: 60s
 
-# Number of acks of an AMQP consumer that may be in progress without delaying its next message. A crash of its
-# broker repeats at most its prefetch plus this number of messages. A larger window speeds up consumers with a
-# small prefetch.
+# Number of acks per AMQP consumer that may still be replicating without delaying the next delivery. After a
+# broker crash, at most the prefetch count plus this number of messages are redelivered. A larger window
+# speeds up consumers with a small prefetch count.
 #amqp.ack-window: 1
 
-# Time from its publish for which a finished message stays in a new AMQP queue, for a rewind. Unfinished
-# messages always stay.
+# How long a new AMQP queue retains completed messages for replay, measured from when they were published.
+# Messages that are not completed are always retained.
 #amqp.keep-done-time: 1d
 
-# Size of a new AMQP queue beyond which its oldest finished messages are deleted.
+# Size of a new AMQP queue above which its oldest completed messages are deleted.
 #amqp.keep-done-bytes: 64MiB
 
-# auto: a new broker that other machines reach is secured; an existing one stays as it is, and a new member of
-# a cluster does as the cluster. on: the broker is secured. off: it is not, and every client that reaches it
-# can do everything. brokers: prepares on for a running cluster; other brokers need certificates, and clients
-# may log in, but need not. A secured broker accepts only TLS, every client logs in, and the cluster ports
-# accept only certificates of brokers. /livez and /readyz are answered to every client.
+# Whether the broker is secured. A secured broker accepts only TLS, requires every client to authenticate, and
+# accepts only broker certificates on the inter-broker ports; /livez and /readyz need no authentication. on:
+# the broker is secured. off: the broker is not secured, and any client that can reach it has full access.
+# brokers: an intermediate step for securing a running cluster; brokers need certificates, and authentication
+# is optional for clients. auto: a new broker is secured if it is reachable from other machines, an existing
+# broker keeps its mode, and a broker that joins a cluster adopts the mode of the cluster.
 #security: auto
 
-# Certificate of this broker, followed by those that connect it to its authority, in PEM. A relative path is
-# searched in the folder of the configuration file, then in the data directory. If the file exists, all ports
-# accept TLS. The broker uses a changed file within 10 seconds.
+# PEM file with the certificate of this broker, followed by any intermediate certificates. A relative path is
+# resolved against the directory of the configuration file, then against the data directory. If the file
+# exists, all ports accept TLS. The broker reloads a changed file within 10 seconds.
 #tls.certificate: tls/broker.pem
 
-# Private key of the certificate, in PEM and not encrypted. Other users of the machine must not be able to
-# read it.
+# PEM file with the unencrypted private key for tls.certificate. The file must not be readable by other users.
 #tls.key: tls/broker.key
 
-# Certificates of the authorities that issue the certificates of brokers, in PEM. With several, an authority
-# is replaced without an interruption.
+# PEM file with the CA certificates that issue broker certificates. List several CAs to rotate a CA without
+# downtime.
 #tls.authorities: tls/ca.pem
 
-# File with the authorities that issue certificates of users, in PEM. The common name of a certificate is the
-# user. Empty: no user logs in with a certificate.
+# PEM file with the CA certificates that issue client certificates. The common name (CN) of a client
+# certificate is the user name. If empty, authentication with client certificates is disabled.
 #tls.client-authorities:
 
-# Identity provider whose tokens (JWT) are logins, as the tokens name it. Empty: none.
+# Issuer (iss claim) of the identity provider whose JWTs are accepted for authentication. If empty, OIDC
+# authentication is disabled.
 #oidc.issuer:
 
-# The name under which the identity provider knows this cluster. Required with oidc.issuer.
+# Audience (aud claim) that the identity provider uses for this cluster. Required if oidc.issuer is set.
 #oidc.audience:
 
-# Public keys of the identity provider (JWKS): a file or an https address. Required with oidc.issuer.
+# File or HTTPS URL with the public keys (JWKS) of the identity provider. Required if oidc.issuer is set.
 #oidc.keys:
 
-# CA certificates, in PEM, for an https address in oidc.keys. Empty: those that Java trusts.
+# PEM file with the CA certificates that are trusted for an HTTPS URL in oidc.keys. If empty, the default Java
+# trust store is used.
 #oidc.authorities:
 
-# Claim with the name of the user.
+# JWT claim that contains the user name.
 #oidc.user-claim: sub
 
-# Claim with the roles of the user: its name, or a path such as realm_access.roles.
+# JWT claim that contains the roles of the user: a claim name, or a path such as realm_access.roles.
 #oidc.roles-claim: groups
 
-# The role that makes a user of the identity provider an administrator. Empty: none.
+# Role that grants administrator access to users of the identity provider. If empty, no role does.
 #oidc.admin-role:
 
-# File for the audit log. A relative path is in the data directory. Empty: its lines are part of the broker's
-# log, from the logger millrace.audit.
+# File for the audit log. A relative path is resolved against the data directory. If empty, audit events are
+# written to the broker log by the logger millrace.audit.
 #audit.file:
 
-# Size at which a new audit.file begins. The nine files before it are kept, with the endings .1 to .9.
+# Size at which audit.file is rotated. The nine previous files are kept, with the suffixes .1 to .9.
 #audit.file-bytes: 100MiB
 
-# Time that calls in progress have to finish when the broker stops.
+# How long the broker waits at shutdown for requests in progress to complete.
 #stop.grace: 10s

@@ -66,7 +66,7 @@ final class TopicDefaultsTest {
     void refusesAnotherDefaultPlacement(@TempDir Path directory) {
         assertThatExceptionOfType(ConfigException.class)
                 .isThrownBy(() -> TestBroker.config(directory, "defaults.placement=client"))
-                .withMessageContaining("neither ranges nor modulo");
+                .withMessageContaining("'client' is not a valid value (command line); allowed: ranges, modulo");
     }
 
     @Test

@@ -10,7 +10,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -195,14 +194,14 @@ public final class ConfigLoader {
                 new BrokerConfig.Defaults(
                         valueOr(Settings.DEFAULT_PARTITIONS, 4),
                         valueOr(Settings.DEFAULT_PARTITIONS, 1),
-                        isPlacedByModulo(),
+                        value(Settings.DEFAULT_PLACEMENT) == Settings.DefaultPlacement.MODULO,
                         value(Settings.REQUEST_TIMEOUT),
                         value(Settings.RETENTION_TIME),
                         value(Settings.RETENTION_BYTES)),
                 kafka(),
                 amqp(),
                 new BrokerConfig.Tls(
-                        Security.of(value(Settings.SECURITY)),
+                        value(Settings.SECURITY),
                         folder,
                         value(Settings.TLS_CERTIFICATE),
                         value(Settings.TLS_KEY),
@@ -227,7 +226,7 @@ public final class ConfigLoader {
                 port,
                 advertisedHost.isEmpty() && !port.isRequired() ? port.host() : advertisedHost,
                 value(Settings.KAFKA_ADVERTISED_PORT),
-                isTrue(Settings.KAFKA_CREATE_TOPICS),
+                value(Settings.KAFKA_CREATE_TOPICS),
                 value(Settings.KAFKA_IDLE_TIME),
                 Math.toIntExact(valueOr(
                         Settings.KAFKA_MAX_REQUEST_BYTES, Math.min(100L << 20, Math.max(1L << 20, spareHeapThird())))),
@@ -315,22 +314,6 @@ public final class ConfigLoader {
                 .map(String::strip)
                 .filter(item -> !item.isEmpty())
                 .toList();
-    }
-
-    private boolean isPlacedByModulo() {
-        return switch (value(Settings.DEFAULT_PLACEMENT).toLowerCase(Locale.ROOT)) {
-            case "modulo" -> true;
-            case "ranges" -> false;
-            default -> throw Settings.DEFAULT_PLACEMENT.refused("is neither ranges nor modulo");
-        };
-    }
-
-    private boolean isTrue(Setting<String> setting) {
-        return switch (value(setting).toLowerCase(Locale.ROOT)) {
-            case "true" -> true;
-            case "false" -> false;
-            default -> throw setting.refused("is neither true nor false");
-        };
     }
 
     private BrokerConfig.Peers peers() {

@@ -1,7 +1,6 @@
 package io.millrace.broker.config;
 
 import io.millrace.broker.cluster.SecurityLevel;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The setting {@code security}. Only this class decides what it means for a broker. */
@@ -12,15 +11,6 @@ public enum Security {
     /** Prepares {@link #ON}: other brokers need certificates, and clients may log in, but need not. */
     BROKERS,
     OFF;
-
-    static Security of(String text) {
-        for (Security each : values()) {
-            if (each.name().toLowerCase(Locale.ROOT).equals(text)) {
-                return each;
-            }
-        }
-        throw Settings.SECURITY.refused("'" + text + "' is not auto, on, brokers or off");
-    }
 
     /** Whether clients must log in, for a configuration that is {@link #resolved}. */
     public boolean isLoginRequired() {

@@ -4,8 +4,10 @@ import io.millrace.error.ErrorCode;
 import io.millrace.text.Durations;
 import io.millrace.text.Sizes;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,8 +21,9 @@ public final class Setting<T extends Comparable<? super T>> {
     private final String form;
     private final Function<String, T> parser;
     private final Function<T, String> printer;
-    private final @Nullable T least;
-    private final @Nullable T most;
+    private final @Nullable T min;
+    private final @Nullable T max;
+    private final List<T> choices;
     private final @Nullable String defaultText;
     private final String meaning;
 
@@ -29,35 +32,58 @@ public final class Setting<T extends Comparable<? super T>> {
             String form,
             Function<String, T> parser,
             Function<T, String> printer,
-            @Nullable T least,
-            @Nullable T most,
+            @Nullable T min,
+            @Nullable T max,
+            List<T> choices,
             @Nullable String defaultText,
             String meaning) {
         this.key = key;
         this.form = form;
         this.parser = parser;
         this.printer = printer;
-        this.least = least;
-        this.most = most;
+        this.min = min;
+        this.max = max;
+        this.choices = choices;
         this.defaultText = defaultText;
         this.meaning = meaning;
     }
 
-    static Setting<Integer> number(String key, int least, int most, String defaultText, String meaning) {
-        return new Setting<>(key, "number", Setting::parseNumber, String::valueOf, least, most, defaultText, meaning);
+    static Setting<Integer> number(String key, int min, int max, String defaultText, String meaning) {
+        return new Setting<>(
+                key, "number", Setting::parseNumber, String::valueOf, min, max, List.of(), defaultText, meaning);
     }
 
-    static Setting<Long> bytes(String key, long least, long most, String defaultText, String meaning) {
-        return new Setting<>(key, "size", Sizes::parse, Sizes::format, least, most, defaultText, meaning);
+    static Setting<Long> bytes(String key, long min, long max, String defaultText, String meaning) {
+        return new Setting<>(key, "size", Sizes::parse, Sizes::format, min, max, List.of(), defaultText, meaning);
     }
 
-    static Setting<Duration> duration(String key, Duration least, Duration most, String defaultText, String meaning) {
-        return new Setting<>(key, "duration", Durations::parse, Durations::format, least, most, defaultText, meaning);
+    static Setting<Duration> duration(String key, Duration min, Duration max, String defaultText, String meaning) {
+        return new Setting<>(
+                key, "duration", Durations::parse, Durations::format, min, max, List.of(), defaultText, meaning);
     }
 
     /** @param defaultText null: the setting is required */
     static Setting<String> text(String key, @Nullable String defaultText, String meaning) {
-        return new Setting<>(key, "text", String::strip, value -> value, null, null, defaultText, meaning);
+        return new Setting<>(key, "text", String::strip, value -> value, null, null, List.of(), defaultText, meaning);
+    }
+
+    static Setting<Boolean> bool(String key, String defaultText, String meaning) {
+        return oneOf(key, "boolean", List.of(true, false), defaultText, meaning);
+    }
+
+    static <E extends Enum<E>> Setting<E> choice(String key, Class<E> type, String defaultText, String meaning) {
+        return oneOf(key, "enum", List.of(type.getEnumConstants()), defaultText, meaning);
+    }
+
+    /** The choices are printed in lower case, and parsed in any case. */
+    private static <T extends Comparable<? super T>> Setting<T> oneOf(
+            String key, String form, List<T> choices, String defaultText, String meaning) {
+        Function<T, String> printer = value -> value.toString().toLowerCase(Locale.ROOT);
+        Function<String, T> parser = text -> choices.stream()
+                .filter(choice -> printer.apply(choice).equals(text.strip().toLowerCase(Locale.ROOT)))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("'" + text + "' is not a valid value"));
+        return new Setting<>(key, form, parser, printer, null, null, choices, defaultText, meaning);
     }
 
     private static Integer parseNumber(String text) {
@@ -90,9 +116,11 @@ public final class Setting<T extends Comparable<? super T>> {
         return meaning;
     }
 
-    /** Returns the allowed range as text; empty where any value of the form is allowed. */
+    /** Returns the allowed range or choices as text; empty where any value of the form is allowed. */
     public String range() {
-        return least == null || most == null ? "" : printer.apply(least) + " to " + printer.apply(most);
+        return min == null || max == null
+                ? choices.stream().map(printer).collect(Collectors.joining(", "))
+                : printer.apply(min) + " to " + printer.apply(max);
     }
 
     T parse(String text, String origin) {
@@ -107,11 +135,11 @@ public final class Setting<T extends Comparable<? super T>> {
 
     /** Returns the value if it is in range. */
     T check(T value) {
-        return check(value, "given by the program");
+        return check(value, "set programmatically");
     }
 
     private T check(T value, String origin) {
-        if (least != null && most != null && (value.compareTo(least) < 0 || value.compareTo(most) > 0)) {
+        if (min != null && max != null && (value.compareTo(min) < 0 || value.compareTo(max) > 0)) {
             throw refused("'" + printer.apply(value) + "' (" + origin + ") is out of range");
         }
         return value;

@@ -2,6 +2,7 @@ package io.millrace.broker.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
@@ -98,6 +99,25 @@ final class ConfigLoaderTest {
         assertThat(config.limits().bytesInFlight()).isEqualTo(1L << 30);
         assertThat(config.defaults().requestTimeout()).isEqualTo(Duration.ofMillis(1500));
         assertThat(config.cluster().id()).hasToString("00000000-0000-0001-0000-000000000002");
+    }
+
+    @Test
+    void readsBooleansAndEnumsInAnyCase() {
+        BrokerConfig config = loader().set("kafka.auto-create-topics= FALSE ")
+                .set("defaults.placement=Modulo")
+                .set("security=brokers")
+                .load();
+        assertThat(config.kafka().createsTopics()).isFalse();
+        assertThat(config.defaults().isPlacedByModulo()).isTrue();
+        assertThat(config.tls().security()).isEqualTo(Security.BROKERS);
+    }
+
+    @Test
+    void listsTheChoicesOfAnInvalidBooleanOrEnum() {
+        assertThatThrownBy(() -> loader().set("kafka.auto-create-topics=yes").load())
+                .hasMessageContaining("'yes' is not a valid value (command line); allowed: true, false; default: true");
+        assertThatThrownBy(() -> loader().set("security=true").load())
+                .hasMessageContaining("allowed: auto, on, brokers, off; default: auto");
     }
 
     @Test
