@@ -72,7 +72,7 @@ class DoctorTest {
     void judgesHowLongForcesTake() {
         ok(Disk.judgeForces(new long[] {300, 400, 900}));
         warning(Disk.judgeForces(new long[] {8_000, 9_000, 11_000}), "9.00 ms, p99 11 ms");
-        bad(Disk.judgeForces(new long[] {300, 400, 300_000}), "99 % within 300 ms");
+        bad(Disk.judgeForces(new long[] {300, 400, 300_000}), "p99 300 ms");
         warning(Disk.judgeForces(new long[] {1, 2, 3}), "0.00 ms");
     }
 
