@@ -207,12 +207,12 @@ if wanted 10; then
   port="$(sed -n 's/.*Kafka clients connect to .*:\([0-9]*\)$/\1/p' "$OUT/secured.log")"
   kcat_sees() { # SETTING...: what kcat says of the topic
     printf '%s\n' "bootstrap.servers=localhost:$port" "ssl.ca.location=$CA" "$@" > "$OUT/kcat.conf"
-    timeout 20 kcat -F "$OUT/kcat.conf" -m 5 -L -t orders 2>&1 | grep -oE 'with [0-9]+ partitions|The login was refused' | head -n 1
+    timeout 20 kcat -F "$OUT/kcat.conf" -m 5 -L -t orders 2>&1 | grep -oE 'with [0-9]+ partitions|invalid user name, password or token' | head -n 1
   }
   by_sasl() { kcat_sees security.protocol=SASL_SSL "sasl.mechanism=$1" sasl.username=bob "sasl.password=$2"; }
   by_certificate() { kcat_sees security.protocol=SSL "ssl.certificate.location=$OUT/certs/users/$1/user.pem" "ssl.key.location=$OUT/certs/users/$1/user.key"; }
   same "a password" "$(by_sasl SCRAM-SHA-512 "$PASSWORD")" "with 4 partitions"
-  same "a wrong password" "$(by_sasl SCRAM-SHA-512 wrong)" "The login was refused"
+  same "a wrong password" "$(by_sasl SCRAM-SHA-512 wrong)" "invalid user name, password or token"
   same "a token" "$(by_sasl PLAIN "$(admin token create --user bob 2> /dev/null)")" "with 4 partitions"
   { admin user create sales --method certificate && admin allow sales read topic orders; } > /dev/null
   ./millrace cert user sales --out "$OUT/certs" 2> /dev/null

@@ -131,8 +131,8 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                     throw e;
                 }
                 LOG.warn(
-                        "Port {} is in use, so this broker does not serve Kafka clients. Set kafka.port (--kafka-port)"
-                                + " to another port, or to -1 if no such clients are expected.",
+                        "Port {} is in use, so the Kafka listener is disabled. Set kafka.port (--kafka-port) to"
+                                + " another port, or to -1 if you do not need the listener.",
                         one.port());
                 break;
             }
@@ -155,7 +155,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         around.metrics()
                 .gauge(
                         "millrace.kafka.connections",
-                        "Connections of Kafka clients",
+                        "Open Kafka client connections",
                         () -> servers.stream()
                                 .mapToInt(KafkaServer::connections)
                                 .sum());

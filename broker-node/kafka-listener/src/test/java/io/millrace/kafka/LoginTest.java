@@ -78,7 +78,7 @@ final class LoginTest {
         String[] refusals = {
             refusal(secured.client(mechanism, ANN, "wrong")), refusal(secured.client(mechanism, "unknown", "wrong")),
         };
-        assertThat(refusals[0]).isEqualTo(refusals[1]).contains("The login was refused");
+        assertThat(refusals[0]).isEqualTo(refusals[1]).contains("Authentication failed: invalid user name");
     }
 
     private static String refusal(Map<String, Object> config) {
@@ -94,9 +94,9 @@ final class LoginTest {
     void aTokenIsThePasswordOfAProgram() throws Exception {
         String token = secured.token("bob");
         assertThat(topics(secured.client("PLAIN", "bob", token))).isNotNull();
-        assertThat(refusal(secured.client("PLAIN", ANN, token))).contains("The login was refused");
+        assertThat(refusal(secured.client("PLAIN", ANN, token))).contains("Authentication failed: invalid user name");
         secured.revoke(token);
-        assertThat(refusal(secured.client("PLAIN", "bob", token))).contains("The login was refused");
+        assertThat(refusal(secured.client("PLAIN", "bob", token))).contains("Authentication failed: invalid user name");
     }
 
     @Test
@@ -115,7 +115,7 @@ final class LoginTest {
         var unused = secured.access.setDisabled("dan", true);
         for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256")) {
             assertThat(refusal(secured.client(mechanism, "dan", SecuredKafka.PASSWORD)))
-                    .contains("The login was refused");
+                    .contains("Authentication failed: invalid user name");
         }
     }
 
@@ -195,7 +195,7 @@ final class LoginTest {
         Tokens.NEXT.set(secured.token("bob"));
         assertThat(topics(config)).isNotNull();
         Tokens.NEXT.set("mlr_0011");
-        assertThat(refusal(config)).contains("The login was refused");
+        assertThat(refusal(config)).contains("Authentication failed: invalid user name");
     }
 
     private static String ask(Socket socket, int api, int version, String json) throws Exception {

@@ -151,7 +151,8 @@ class ConsoleTest {
                     .body();
             assertThat(answer)
                     .as(method.getFullMethodName())
-                    .contains(hasOneRequest ? "cannot be read" : "There is no method");
+                    .contains(
+                            hasOneRequest ? "Failed to parse the request" : "does not exist, or uses client streaming");
         }
         assertThat(call("HealthService/Check", "{}").statusCode()).isEqualTo(404);
     }

@@ -112,7 +112,7 @@ final class ForwardedWorkTest {
     void errorsNameTheirCause() {
         assertFailure("2", "missing", Status.Code.NOT_FOUND, "There is no such queue");
         assertFailure("9", "q", Status.Code.UNAVAILABLE, "broker 9");
-        assertFailure("two", "q", Status.Code.INVALID_ARGUMENT, "millrace-broker is not a number");
+        assertFailure("two", "q", Status.Code.INVALID_ARGUMENT, "millrace-broker header must be a numeric broker ID");
     }
 
     private static void assertFailure(String broker, String queue, Status.Code code, String text) {

@@ -100,7 +100,7 @@ class OvereagerClientsTest {
         ErrorDetail refusal = TestBroker.detail(catchThrowableOfType(
                 StatusRuntimeException.class, () -> broker.admin().listTopics(ListTopicsRequest.getDefaultInstance())));
         assertThat(refusal.getCode()).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(refusal.getMessage()).contains("Update the client");
+        assertThat(refusal.getMessage()).contains("Upgrade to a client that uses pagination");
         assertThat(broker.admin()
                         .listTopics(ListTopicsRequest.newBuilder()
                                 .setWithoutPartitions(true)

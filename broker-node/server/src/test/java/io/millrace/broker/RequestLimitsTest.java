@@ -271,7 +271,7 @@ final class RequestLimitsTest {
             String wide = "{\"user\":[" + "0,".repeat(500_000) + "0]}";
             var refusal = secured.send("/api/millrace.v1.AccessService/Login", wide);
             assertThat(refusal.statusCode()).isEqualTo(400);
-            assertThat(refusal.body()).contains("Without a login a request has at most");
+            assertThat(refusal.body()).contains("Unauthenticated requests are limited to");
             assertThat(secured.send("/api/millrace.v1.AdminService/ListTopics", "not JSON")
                             .statusCode())
                     .isEqualTo(401);

@@ -86,7 +86,7 @@ public final class Console implements Consumer<HttpCall> {
         try {
             executor.execute(() -> answerOrAbort(exchange));
         } catch (RejectedExecutionException e) {
-            LOG.debug("Too many requests of browsers wait", e);
+            LOG.debug("Dropped an HTTP request because the console's request queue is full", e);
             exchange.abort();
         }
     }
@@ -106,9 +106,9 @@ public final class Console implements Consumer<HttpCall> {
             return;
         }
         if (cause instanceof IOException || cause instanceof RejectedExecutionException) {
-            LOG.debug("An HTTP request was not read: {}", cause.toString());
+            LOG.debug("Failed to read an HTTP request: {}", cause.toString());
         } else {
-            LOG.error("The console failed by a bug", failure);
+            LOG.error("Unexpected error while handling a console request", failure);
         }
         exchange.abort();
     }
@@ -149,9 +149,9 @@ public final class Console implements Consumer<HttpCall> {
     private static void page(HttpCall exchange, String path) {
         Pages.Page page = Pages.at(path);
         if (!exchange.method().equals("GET")) {
-            send(exchange, 405, "text/plain; charset=utf-8", "GET only.\n");
+            send(exchange, 405, "text/plain; charset=utf-8", "Only GET is allowed.\n");
         } else if (page == null) {
-            send(exchange, 404, "text/plain; charset=utf-8", "There is no such page. The console is at / .\n");
+            send(exchange, 404, "text/plain; charset=utf-8", "Page not found. The console is at / .\n");
         } else {
             exchange.answer(200, page.type(), page.content());
         }
@@ -160,12 +160,15 @@ public final class Console implements Consumer<HttpCall> {
     private void call(HttpCall exchange, String name) {
         String type = exchange.header("Content-Type");
         if (!exchange.method().equals("POST") || type == null || !type.startsWith("application/json")) {
-            refuse(exchange, 405, "Calls are sent by POST, as application/json.");
+            refuse(exchange, 405, "API calls must use POST with the content type application/json.");
             return;
         }
         JsonCalls.Method method = calls.find(name);
         if (method == null) {
-            refuse(exchange, 404, "There is no method " + name + " with a single request.");
+            refuse(
+                    exchange,
+                    404,
+                    "Method " + name + " does not exist, or uses client streaming, which is not available over HTTP.");
             return;
         }
         boolean isPage = exchange.header(PAGE) != null;
@@ -186,7 +189,7 @@ public final class Console implements Consumer<HttpCall> {
         }
         Channel broker = broker(exchange.header("Millrace-Broker"), method.isStream());
         if (broker == null) {
-            refuse(exchange, 400, "The header Millrace-Broker names no broker of the cluster.");
+            refuse(exchange, 400, "The Millrace-Broker header is not the ID of a broker in this cluster.");
             return;
         }
         Metadata headers = new Metadata();
@@ -218,7 +221,7 @@ public final class Console implements Consumer<HttpCall> {
         try {
             request = LoginRequest.parseFrom(login);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("protobuf cannot parse what it has written", e);
+            throw new IllegalStateException("Failed to parse a serialized login request", e);
         }
         var unused = sessions.begin(exchange, request.getUser(), request.getPassword())
                 .whenComplete((done, failure) -> {

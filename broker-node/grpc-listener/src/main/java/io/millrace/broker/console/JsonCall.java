@@ -113,7 +113,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
     }
 
     private synchronized void cancel() {
-        call.cancel("the HTTP client takes no more responses", null);
+        call.cancel("the HTTP client stopped reading responses", null);
     }
 
     private CompletableFuture<?> pass(byte[] response) {
@@ -200,18 +200,19 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
         if (detail == null && String.valueOf(status.getDescription()).contains("exceeds maximum size")) {
             return JsonAnswers.error(
                     ErrorCode.BATCH_TOO_LARGE,
-                    "The response is larger than the " + MAX_RESPONSE_BYTES
-                            + " bytes that this broker prints as JSON: an eighth of its heap, and at most 64 MiB."
-                            + " Use gRPC, or request less.");
+                    "The response exceeds this broker's limit of " + MAX_RESPONSE_BYTES
+                            + " bytes for JSON responses (an eighth of its heap, at most 64 MiB). Use gRPC, or request"
+                            + " less data.");
         }
         if (detail == null) {
             return JsonAnswers.error(
-                    ErrorCode.SHARD_UNAVAILABLE, "The broker did not answer: " + status + ". Try again.");
+                    ErrorCode.SHARD_UNAVAILABLE, "The broker did not respond: " + status + ". Try again.");
         }
         try {
             return ErrorDetail.parseFrom(detail);
         } catch (InvalidProtocolBufferException e) {
-            return JsonAnswers.error(ErrorCode.INTERNAL, "The broker's error cannot be read: " + e.getMessage());
+            return JsonAnswers.error(
+                    ErrorCode.INTERNAL, "Failed to parse the broker's error response: " + e.getMessage());
         }
     }
 }

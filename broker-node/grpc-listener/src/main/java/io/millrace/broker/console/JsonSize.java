@@ -118,7 +118,7 @@ final class JsonSize {
                 && isNumber(field)
                 && (text.length() > MAX_NUMBER_CHARS
                         || LARGE_EXPONENT.matcher(text).find())) {
-            throw new IOException("The value of " + field.getJsonName() + " is too long for a number.");
+            throw new IOException("The numeric value of " + field.getJsonName() + " is too long.");
         }
     }
 }

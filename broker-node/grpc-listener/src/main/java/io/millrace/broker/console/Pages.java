@@ -32,7 +32,7 @@ final class Pages {
         try (InputStream file = Pages.class.getResourceAsStream("web/" + name.group(1))) {
             return file == null ? null : new Page(TYPES.getOrDefault(name.group(2), ""), ByteString.readFrom(file));
         } catch (IOException e) {
-            throw new IllegalStateException("a file of the console cannot be read", e);
+            throw new IllegalStateException("Failed to read a console resource", e);
         }
     }
 }

@@ -113,7 +113,7 @@ final class Sessions {
                             .put(sealed)
                             .array());
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Java lacks " + CIPHER, e);
+            throw new IllegalStateException("The JVM does not support the cipher " + CIPHER, e);
         }
     }
 
@@ -140,7 +140,7 @@ final class Sessions {
     }
 
     private static FaultException ended() {
-        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "The login has ended. Log in again.")
+        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "The session has expired or was revoked. Log in again.")
                 .asException();
     }
 }

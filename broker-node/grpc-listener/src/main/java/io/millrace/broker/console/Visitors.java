@@ -17,7 +17,8 @@ final class Visitors {
     private static final Set<String> OWN_NAMES = Set.of("localhost", "127.0.0.1", "[::1]");
 
     private static final String HOW_TO_OPEN =
-            "Or list the console's host names in http.console-hosts, if all who reach this port may have full access.\n";
+            "Alternatively, list the console's host names in http.console-hosts. This gives full"
+                    + " access to everyone who can reach this port.\n";
 
     /**
      * The origin of a request.
@@ -43,13 +44,14 @@ final class Visitors {
      */
     static @Nullable String refusalOfCall(Visit visit, boolean isSecured, boolean isPage) {
         if (!isSecured) {
-            return "Use https.\n";
+            return "This broker requires HTTPS.\n";
         }
         String origin = visit.origin();
         boolean isOwn = origin != null && origin.equals("https://" + visit.host());
         return (isPage ? isOwn : origin == null || isOwn) && !isFromOther(visit)
                 ? null
-                : "Pages of other sites may not use the console. A proxy must leave the header Host as it is.\n";
+                : "Cross-origin requests to the console are not allowed. If you use a proxy, it must"
+                        + " preserve the Host header.\n";
     }
 
     /**
@@ -59,27 +61,25 @@ final class Visitors {
      */
     static @Nullable String refusal(Visit visit, int port, List<String> hosts) {
         if (hosts.isEmpty() && !visit.address().isLoopbackAddress()) {
-            return "The console answers only to browsers on the broker's own machine, because it requires"
-                    + " no login. From another one, open a tunnel, and then http://localhost:" + port
-                    + "/ :\n\n"
-                    + "    ssh -L " + port + ":127.0.0.1:" + port + " THIS_MACHINE\n\n" + HOW_TO_OPEN;
+            return "The console accepts only local connections, because authentication is disabled. From"
+                    + " another machine, open an SSH tunnel and then go to http://localhost:" + port
+                    + "/ :\n\n    ssh -L " + port + ":127.0.0.1:" + port + " THIS_MACHINE\n\n" + HOW_TO_OPEN;
         }
         if (hosts.isEmpty() && visit.isProxied()) {
-            return "The console does not answer through a proxy: every client of the proxy could use it, because"
-                    + " it requires no login. Open a tunnel to this machine (ssh -L), and then"
-                    + " http://localhost:" + port
-                    + "/ . " + HOW_TO_OPEN;
+            return "The console rejects requests through a proxy, because authentication is disabled and"
+                    + " every client of the proxy would have access. Open an SSH tunnel to this machine (ssh"
+                    + " -L) and then go to http://localhost:" + port + "/ . " + HOW_TO_OPEN;
         }
         String host = visit.host();
         // Another name that resolves to this machine may be DNS rebinding: a foreign page pretends to have our origin.
         if (host == null || !isAllowed(host.replaceFirst(":[0-9]+$", ""), hosts)) {
-            return "Open the console as http://localhost:" + port
-                    + "/ ; it does not answer to other names, except those in http.console-hosts.\n";
+            return "Open the console at http://localhost:" + port
+                    + "/ . Other host names are rejected unless they are listed in http.console-hosts.\n";
         }
         boolean isOther = visit.origin() != null
                 && !visit.origin().equals("http://" + host)
                 && !visit.origin().equals("https://" + host);
-        return isOther || isFromOther(visit) ? "Pages of other sites may not use the console.\n" : null;
+        return isOther || isFromOther(visit) ? "Cross-origin requests to the console are not allowed.\n" : null;
     }
 
     private static boolean isAllowed(String name, List<String> hosts) {

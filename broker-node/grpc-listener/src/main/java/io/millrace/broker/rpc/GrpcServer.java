@@ -203,8 +203,8 @@ public final class GrpcServer {
                             "port/" + settings.address().getPort(),
                             "Cannot listen on " + settings.address().getHostString() + ":"
                                     + settings.address().getPort() + ": " + reason(e)
-                                    + ". Stop the process that has the port, or set listen.port (--port; 0 takes a"
-                                    + " free one)."),
+                                    + ". Stop the process that is using the port, or change listen.port (--port; 0 selects a"
+                                    + " free port)."),
                     e);
         }
         var unused = settings.timers()
@@ -285,7 +285,10 @@ public final class GrpcServer {
         server.shutdown();
         try {
             if (!server.awaitTermination(grace.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.info("{} calls were still open after {} and are cut off", gate.openCalls(), grace);
+                LOG.info(
+                        "Cancelling {} calls that are still open after the shutdown grace period of {}",
+                        gate.openCalls(),
+                        grace);
                 server.shutdownNow();
                 server.awaitTermination(5, TimeUnit.SECONDS);
             }

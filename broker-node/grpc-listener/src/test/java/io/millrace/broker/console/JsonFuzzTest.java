@@ -66,7 +66,7 @@ final class JsonFuzzTest {
         assertThatThrownBy(() -> read(login, "{\"user\":[" + "0,".repeat(2_000_000) + "0]}"))
                 .hasMessageContaining("too many elements");
         assertThatThrownBy(() -> read(login, "{\"user\":" + "[".repeat(100_000)))
-                .hasMessageContaining("nested deeper");
+                .hasMessageContaining("is nested more than");
         assertThatThrownBy(() -> read(publish, "{\"sequence\":\"1e999999999\"}"))
                 .hasMessageContaining("too long");
         assertThatThrownBy(() -> read(publish, "{\"sequence\":\"" + "7".repeat(4_000_000) + "\"}"))

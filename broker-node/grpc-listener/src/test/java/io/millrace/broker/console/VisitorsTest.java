@@ -58,7 +58,7 @@ class VisitorsTest {
     @Test
     void pagesOfOtherSitesMayNotCall() {
         assertThat(refusal(HERE, "localhost:7071", "https://evil.example", "cross-site"))
-                .contains("other sites");
+                .contains("Cross-origin requests");
         assertThat(refusal(HERE, "localhost:7071", "http://localhost:3000", "same-site"))
                 .isNotNull();
         assertThat(refusal(HERE, "localhost:7071", "null", null)).isNotNull();
@@ -77,8 +77,8 @@ class VisitorsTest {
         assertThat(Visitors.refusal(listed, 7071, List.of())).contains("http.console-hosts");
         assertThat(Visitors.refusal(listed, 7071, hosts)).isNull();
         assertThat(Visitors.refusal(published, 7071, hosts)).isNull();
-        assertThat(Visitors.refusal(rebound, 7071, hosts)).contains("other names");
+        assertThat(Visitors.refusal(rebound, 7071, hosts)).contains("Other host names");
         assertThat(Visitors.refusal(rebound, 7071, List.of("*"))).isNull();
-        assertThat(Visitors.refusal(foreign, 7071, List.of("*"))).contains("other sites");
+        assertThat(Visitors.refusal(foreign, 7071, List.of("*"))).contains("Cross-origin requests");
     }
 }

@@ -48,7 +48,7 @@ record CreatePartitions(KafkaCore core) implements Api.Handler<CreatePartitionsR
             if (assigned != null && !assigned.isEmpty()) {
                 if (assigned.size() != wanted.count() - now) {
                     throw Assignments.invalid("The request adds " + (wanted.count() - now)
-                            + " partition(s), and assigns " + assigned.size() + ".");
+                            + " partition(s), but contains " + assigned.size() + " assignment(s).");
                 }
                 List<List<Integer>> brokers = assigned.stream()
                         .map(CreatePartitionsAssignment::brokerIds)

@@ -65,10 +65,12 @@ record CreateTopics(KafkaCore core) implements Api.Handler<CreateTopicsRequestDa
                 partitions = wanted.assignments().size();
             }
             if (partitions == 0 || partitions < KafkaCore.NONE) {
-                throw new RefusalException(KafkaError.INVALID_PARTITIONS, "A topic has at least one partition.");
+                throw new RefusalException(
+                        KafkaError.INVALID_PARTITIONS, "The number of partitions must be at least 1.");
             }
             if (replication == 0 || replication < KafkaCore.NONE) {
-                throw new RefusalException(KafkaError.INVALID_REPLICATION_FACTOR, "A topic has at least one replica.");
+                throw new RefusalException(
+                        KafkaError.INVALID_REPLICATION_FACTOR, "The replication factor must be at least 1.");
             }
             Map<String, @Nullable String> values = new HashMap<>();
             wanted.configs().forEach(config -> values.put(config.name(), config.value()));
@@ -95,7 +97,8 @@ record CreateTopics(KafkaCore core) implements Api.Handler<CreateTopicsRequestDa
                     .sorted()
                     .toArray();
             if (IntStream.range(0, numbers.length).anyMatch(i -> numbers[i] != i)) {
-                throw Assignments.invalid("The assignment must name each partition from 0 on exactly once.");
+                throw Assignments.invalid(
+                        "The assignment must list each partition exactly once, numbered consecutively from 0.");
             }
             List<List<Integer>> brokers = wanted.assignments().stream()
                     .map(CreatableReplicaAssignment::brokerIds)

@@ -82,9 +82,9 @@ record DeleteTopics(KafkaCore core) implements Api.Handler<DeleteTopicsRequestDa
             String name = target.name();
             if (name == null) {
                 throw target.isById()
-                        ? new RefusalException(KafkaError.UNKNOWN_TOPIC_ID, "There is no topic with this id.")
+                        ? new RefusalException(KafkaError.UNKNOWN_TOPIC_ID, "No topic with this ID exists.")
                         : new RefusalException(
-                                KafkaError.INVALID_REQUEST, "The request has neither a topic name nor an id.");
+                                KafkaError.INVALID_REQUEST, "The request must specify a topic name or a topic ID.");
             }
             return new Topics.Deletion(name, KafkaCore.id(target.id()));
         }

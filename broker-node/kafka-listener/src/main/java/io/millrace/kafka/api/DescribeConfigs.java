@@ -66,7 +66,8 @@ record DescribeConfigs(KafkaCore core) implements Api.Handler<DescribeConfigsReq
                 case TOPIC -> described.topic(topic(call, name), core.settings());
                 case BROKER -> described.settings(broker(call, name), true);
                 default ->
-                    throw new RefusalException(KafkaError.INVALID_REQUEST, "Only topics and brokers have settings.");
+                    throw new RefusalException(
+                            KafkaError.INVALID_REQUEST, "Only topic and broker configs can be described.");
             };
             return result.setConfigs(requested(all, same));
         } catch (FaultException e) {
@@ -95,7 +96,7 @@ record DescribeConfigs(KafkaCore core) implements Api.Handler<DescribeConfigsReq
         if (!call.caller().mayOrReport(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER)) {
             throw new RefusalException(
                     KafkaError.CLUSTER_AUTHORIZATION_FAILED,
-                    "The user lacks the right to read the cluster's settings.");
+                    "The user is not authorized to describe the cluster's configs.");
         }
         if (id.isEmpty()) {
             return core.settings().defaults().values().stream()
@@ -106,8 +107,8 @@ record DescribeConfigs(KafkaCore core) implements Api.Handler<DescribeConfigsReq
         if (!id.equals(Integer.toString(own))) {
             throw new RefusalException(
                     KafkaError.INVALID_REQUEST,
-                    "This is broker " + own + ". Send the request for the settings of broker " + id
-                            + " to that broker.");
+                    "This is broker " + own + ". To describe the configs of broker " + id
+                            + ", send the request to that broker.");
         }
         BrokerEntry self = core.image().brokers().get(own);
         BrokerEntry.Listener listener = core.address(own);

@@ -72,7 +72,7 @@ record DescribeLogDirs(KafkaCore core) implements Api.Handler<DescribeLogDirsReq
             FileStore disk = Files.getFileStore(core.config().dataDirectory());
             directory.setTotalBytes(disk.getTotalSpace()).setUsableBytes(disk.getUsableSpace());
         } catch (IOException e) {
-            LOG.debug("The size of the data directory's file system cannot be read", e);
+            LOG.debug("Failed to read the size of the data directory's file system", e);
         }
     }
 

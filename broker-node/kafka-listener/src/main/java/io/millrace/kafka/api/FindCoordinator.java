@@ -65,11 +65,11 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
         if (type != GROUP) {
             // A retriable code would make clients retry forever.
             return found.setErrorCode(KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-                    .setErrorMessage("This broker has no transactions.");
+                    .setErrorMessage("This broker does not support transactions.");
         }
         if (!call.caller().mayOrReport(Operation.DESCRIBE, Resource.group(key))) {
             return found.setErrorCode(KafkaError.GROUP_AUTHORIZATION_FAILED)
-                    .setErrorMessage("The user may not describe this group.");
+                    .setErrorMessage("The user is not authorized to describe this group.");
         }
         int leader;
         try {
@@ -80,7 +80,8 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
         BrokerEntry.Listener address = leader == KafkaCore.NONE ? null : core.address(leader);
         return address == null
                 ? found.setErrorCode(KafkaError.COORDINATOR_NOT_AVAILABLE)
-                        .setErrorMessage("The group's shard has no leader at the moment.")
+                        .setErrorMessage(
+                                "The group coordinator is not available, because the group's shard has no leader.")
                 : found.setNodeId(leader).setHost(address.host()).setPort(address.port());
     }
 }

@@ -50,7 +50,7 @@ record IncrementalAlterConfigs(KafkaCore core) implements Api.Handler<Incrementa
         Map<String, @Nullable String> next = new HashMap<>();
         for (AlterableConfig config : wanted) {
             if (next.containsKey(config.name())) {
-                throw refusal(KafkaError.INVALID_REQUEST, config, "the request changes it twice.");
+                throw refusal(KafkaError.INVALID_REQUEST, config, "the config appears more than once in the request.");
             }
             next.put(config.name(), value(current.get(config.name()), config));
         }
@@ -70,13 +70,15 @@ record IncrementalAlterConfigs(KafkaCore core) implements Api.Handler<Incrementa
             case APPEND, SUBTRACT -> list(current, wanted);
             default ->
                 throw refusal(
-                        KafkaError.INVALID_REQUEST, wanted, "there is no operation " + wanted.configOperation() + ".");
+                        KafkaError.INVALID_REQUEST,
+                        wanted,
+                        "unknown config operation " + wanted.configOperation() + ".");
         };
     }
 
     private static String list(@Nullable Shown current, AlterableConfig wanted) throws RefusalException {
         if (current == null || current.type() != SettingType.LIST) {
-            throw refusal(KafkaError.INVALID_CONFIG, wanted, "it is no list, so a value can only be set.");
+            throw refusal(KafkaError.INVALID_CONFIG, wanted, "APPEND and SUBTRACT are allowed only for list configs.");
         }
         Set<String> all = new LinkedHashSet<>(SettingType.elements(current.value()));
         SettingType.elements(wanted.value()).forEach(wanted.configOperation() == APPEND ? all::add : all::remove);

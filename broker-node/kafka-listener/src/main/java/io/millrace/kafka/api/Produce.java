@@ -93,8 +93,8 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
             short error = part.result().join().errorCode();
             if (error != KafkaError.NONE) {
                 throw new DisconnectException(
-                        "a batch with acks=0 for partition " + part.partition() + " failed with Kafka's error code "
-                                + error + ". With acks=all the producer receives such errors.");
+                        "a batch with acks=0 for partition " + part.partition() + " failed with Kafka error code "
+                                + error + ". Use acks=all to receive such errors in the producer.");
             }
         }
         return null;
@@ -117,7 +117,8 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
             return CompletableFuture.completedFuture(failed(
                     data.index(),
                     KafkaError.INVALID_RECORD,
-                    "A request has one record batch for each partition, in the format of Kafka 0.11 or newer."));
+                    "A produce request must contain exactly one record batch per partition, in the format of"
+                            + " Kafka 0.11 or newer."));
         }
         UUID id = KafkaCore.id(topic.topicId());
         String name = topic.name() == null ? "" : topic.name();
@@ -138,8 +139,8 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                 return CompletableFuture.completedFuture(failed(
                         data.index(),
                         KafkaError.MESSAGE_TOO_LARGE,
-                        "The batch has " + batch.remaining() + " bytes; the topic allows " + maxBytes
-                                + " (max.message.bytes). Send smaller batches, or raise the topic's limit."));
+                        "The batch is " + batch.remaining() + " bytes, which exceeds the topic's limit of " + maxBytes
+                                + " (max.message.bytes). Send smaller batches, or raise the limit."));
             }
             return core.core()
                     .appends()

@@ -51,7 +51,8 @@ record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
         if (wanted.type() != DescribeConfigs.TOPIC) {
             throw new RefusalException(
                     KafkaError.INVALID_REQUEST,
-                    "Only settings of topics can be changed. Those of brokers are in their configuration files.");
+                    "Only topic configs can be altered. To change a broker setting, edit the broker's"
+                            + " configuration file.");
         }
         Topic topic = core.core().partitions().topic(call.caller(), wanted.name());
         TopicChanges.Settings change =

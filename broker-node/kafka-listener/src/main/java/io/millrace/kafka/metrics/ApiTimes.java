@@ -35,10 +35,10 @@ public final class ApiTimes {
 
     private Times publish(String api) {
         Times times = new Times(new LongAdder(), new LongAdder());
-        metrics.counter("millrace.kafka.api.requests", "Requests of Kafka clients", "api", api, times.requests()::sum);
+        metrics.counter("millrace.kafka.api.requests", "Kafka requests, by API", "api", api, times.requests()::sum);
         metrics.counter(
                 "millrace.kafka.api.seconds",
-                "Time until their responses were ready, including waits for records and members",
+                "Total time to process Kafka requests, including waits for records and group members",
                 "api",
                 api,
                 () -> times.nanos().sum() / 1e9);

@@ -9,10 +9,10 @@ public final class Rebalances {
     private final LongAdder nanos = new LongAdder();
 
     public void publish(Metrics metrics) {
-        metrics.counter("millrace.kafka.rebalances", "Completed rebalances of groups of Kafka clients", count::sum);
+        metrics.counter("millrace.kafka.rebalances", "Completed rebalances of Kafka consumer groups", count::sum);
         metrics.seconds(
                 "millrace.kafka.rebalance.seconds",
-                "Time from the first change of a group's members until all partitions were assigned",
+                "Total rebalance time, from the first membership change until all partitions were assigned",
                 nanos::sum);
     }
 

@@ -34,16 +34,12 @@ public final class Traffic {
     }
 
     public void publish(Metrics metrics) {
-        metrics.counter("millrace.kafka.requests", "Requests of Kafka clients", requests::sum);
-        metrics.counter("millrace.kafka.received.bytes", "Bytes of the requests of Kafka clients", received::sum);
-        metrics.counter("millrace.kafka.sent.bytes", "Bytes of the responses to Kafka clients", sent::sum);
-        metrics.counter(
-                "millrace.kafka.refused", "Requests of Kafka clients for APIs or versions not served", refused::sum);
-        metrics.counter(
-                "millrace.kafka.out.of.range",
-                "Reads of Kafka clients at offsets that a partition does not have",
-                outOfRange::sum);
-        metrics.counter("millrace.kafka.failed.logins", "Refused logins of Kafka clients", failedLogins::sum);
+        metrics.counter("millrace.kafka.requests", "Kafka requests received", requests::sum);
+        metrics.counter("millrace.kafka.received.bytes", "Bytes received from Kafka clients", received::sum);
+        metrics.counter("millrace.kafka.sent.bytes", "Bytes sent to Kafka clients", sent::sum);
+        metrics.counter("millrace.kafka.refused", "Kafka requests with an unsupported API or version", refused::sum);
+        metrics.counter("millrace.kafka.out.of.range", "Kafka fetches with an offset out of range", outOfRange::sum);
+        metrics.counter("millrace.kafka.failed.logins", "Failed authentications of Kafka clients", failedLogins::sum);
     }
 
     public void received(int bytes) {
@@ -58,7 +54,7 @@ public final class Traffic {
     public void refused(String client, int api, int version) {
         refused.increment();
         if (mayLog(refusedLogged)) {
-            LOG.warn("The Kafka client {} uses API {} in version {}, which is not served", client, api, version);
+            LOG.warn("Kafka client {} sent an unsupported request: API key {}, version {}", client, api, version);
         }
     }
 
@@ -71,8 +67,8 @@ public final class Traffic {
         outOfRange.increment();
         if (mayLog(outOfRangeLogged)) {
             LOG.warn(
-                    "The Kafka client '{}' reads {} at offset {}, but the partition has the offsets {} to {}:"
-                            + " the client follows its auto.offset.reset and may skip records",
+                    "Kafka client '{}' fetched {} at offset {}, outside the available range {} to {}; the"
+                            + " client will apply auto.offset.reset and may skip records",
                     client,
                     partition,
                     offset,

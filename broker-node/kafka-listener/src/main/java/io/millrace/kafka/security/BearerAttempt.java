@@ -21,7 +21,7 @@ record BearerAttempt(ClientLogins logins, @Nullable InetAddress address) impleme
                 .filter(part -> part.regionMatches(true, 0, TOKEN, 0, TOKEN.length()))
                 .map(part -> part.substring(TOKEN.length()))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("the message has no token"));
+                .orElseThrow(() -> new IllegalArgumentException("the OAUTHBEARER message contains no token"));
         return logins.login(token, address).thenApply(caller -> new Step(new byte[0], caller));
     }
 

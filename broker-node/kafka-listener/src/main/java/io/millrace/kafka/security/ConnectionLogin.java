@@ -60,7 +60,7 @@ public final class ConnectionLogin {
         try {
             current = logins.login(certificate, address);
         } catch (FaultException e) {
-            LOG.info("The certificate of user {} from {} is not a valid login", certificate.user(), address);
+            LOG.info("Certificate authentication failed for user {} from {}", certificate.user(), address);
         }
     }
 
@@ -140,9 +140,9 @@ public final class ConnectionLogin {
         boolean isPrivate = isEncrypted || (address != null && address.isLoopbackAddress());
         if (!logins.isPossible() || !isPrivate || (raw && hasUsedSasl())) {
             LOG.info(
-                    "A login of {} is refused: {}",
+                    "Rejected SASL authentication from {}: {}",
                     address,
-                    logins.isPossible() ? "it needs TLS" : "this broker has no logins, because it is open");
+                    logins.isPossible() ? "TLS is required" : "authentication is disabled on this broker");
             return KafkaError.ILLEGAL_SASL_STATE;
         }
         attempt = attempt(mechanism);
@@ -177,7 +177,7 @@ public final class ConnectionLogin {
         CompletableFuture<Attempt.Step> step;
         try {
             step = begun == null
-                    ? CompletableFuture.failedFuture(new IllegalArgumentException("the login has not begun"))
+                    ? CompletableFuture.failedFuture(new IllegalArgumentException("no SASL handshake was received"))
                     : begun.receive(message);
         } catch (IllegalArgumentException e) {
             step = CompletableFuture.failedFuture(e);
@@ -193,7 +193,7 @@ public final class ConnectionLogin {
                     && (fault.code() == ErrorCode.OVERLOADED || fault.code() == ErrorCode.SHARD_UNAVAILABLE)) {
                 throw fault.asException();
             }
-            LOG.debug("A login of {} is refused", address, failure);
+            LOG.debug("SASL authentication from {} failed", address, failure);
             return null;
         });
     }

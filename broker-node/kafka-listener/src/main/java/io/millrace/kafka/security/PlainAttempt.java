@@ -14,10 +14,10 @@ record PlainAttempt(ClientLogins logins, @Nullable InetAddress address) implemen
     public CompletableFuture<Step> receive(byte[] message) {
         String[] parts = new String(message, StandardCharsets.UTF_8).split("\0", -1);
         if (parts.length != 3 || parts[1].isEmpty()) {
-            throw new IllegalArgumentException("the message has no name or no password");
+            throw new IllegalArgumentException("the PLAIN message has no user name or no password");
         }
         if (!parts[0].isEmpty() && !parts[0].equals(parts[1])) {
-            throw new IllegalArgumentException("the client wants to act for another user");
+            throw new IllegalArgumentException("the authorization ID differs from the user name");
         }
         return logins.login(parts[1], parts[2], address).thenApply(caller -> new Step(new byte[0], caller));
     }

@@ -37,27 +37,27 @@ final class ScramExchange {
         int binding = text.indexOf(',');
         int identity = text.indexOf(',', binding + 1);
         if (binding < 0 || identity < 0) {
-            throw new IllegalArgumentException("the first message has no header");
+            throw new IllegalArgumentException("the first SCRAM message has no header");
         }
         // 'y' means that the client could bind the login to TLS, and saw no such mechanism: there is none. 'p' demands
         // it.
         String flag = text.substring(0, binding);
         if (!flag.equals("n") && !flag.equals("y")) {
-            throw new IllegalArgumentException("the client demands a channel binding, which is not offered");
+            throw new IllegalArgumentException("the client requires channel binding, which is not supported");
         }
         String bare = text.substring(identity + 1);
         String[] parts = bare.split(",", -1);
         if (parts.length < 2) {
-            throw new IllegalArgumentException("the first message has no name or no nonce");
+            throw new IllegalArgumentException("the first SCRAM message has no user name or no nonce");
         }
         String user = name(value('n', parts[0]));
         String other = text.substring(binding + 1, identity);
         if (!other.isEmpty() && !name(value('a', other)).equals(user)) {
-            throw new IllegalArgumentException("the client wants to act for another user");
+            throw new IllegalArgumentException("the authorization ID differs from the user name");
         }
         String nonce = value('r', parts[1]);
         if (user.isEmpty() || nonce.isEmpty()) {
-            throw new IllegalArgumentException("the name or the nonce is empty");
+            throw new IllegalArgumentException("the SCRAM user name or nonce is empty");
         }
         return new ScramExchange(text.substring(0, identity + 1), bare, user, nonce);
     }
@@ -65,7 +65,7 @@ final class ScramExchange {
     /** Returns the value of an attribute such as {@code n=ann}. */
     private static String value(char attribute, String part) {
         if (part.length() < 2 || part.charAt(0) != attribute || part.charAt(1) != '=') {
-            throw new IllegalArgumentException("the attribute " + attribute + " is missing");
+            throw new IllegalArgumentException("the SCRAM attribute " + attribute + " is missing");
         }
         return part.substring(2);
     }
@@ -74,7 +74,7 @@ final class ScramExchange {
     private static String name(String encoded) {
         String name = encoded.replace("=2C", ",").replace("=3D", "=");
         if (!name.replace("=", "=3D").replace(",", "=2C").equals(encoded)) {
-            throw new IllegalArgumentException("the name is not encoded as it must be");
+            throw new IllegalArgumentException("the SCRAM user name is not encoded correctly");
         }
         return name;
     }
@@ -101,13 +101,13 @@ final class ScramExchange {
         int end = text.lastIndexOf(",p=");
         String[] parts = text.split(",", -1);
         if (end < 0 || parts.length < 3) {
-            throw new IllegalArgumentException("the last message has no proof");
+            throw new IllegalArgumentException("the final SCRAM message has no proof");
         }
         // The client repeats its header. If another one had been received, the login would have been tampered with.
         String repeated = new String(Base64.getDecoder().decode(value('c', parts[0])), StandardCharsets.UTF_8);
         // Older versions of librdkafka put their own nonce in front of the complete one, which Kafka accepts.
         if (!repeated.equals(header) || !value('r', parts[1]).endsWith(nonce)) {
-            throw new IllegalArgumentException("the last message does not belong to the first one");
+            throw new IllegalArgumentException("the final SCRAM message does not match the first message");
         }
         return new Proof(
                 Base64.getDecoder().decode(text.substring(end + 3)),
@@ -122,7 +122,7 @@ final class ScramExchange {
 
     ScramVerifier verifier() {
         if (verifier == null) {
-            throw new IllegalStateException("the server has sent no challenge");
+            throw new IllegalStateException("the server has not sent a SCRAM challenge yet");
         }
         return verifier;
     }

@@ -194,11 +194,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 return false; // the running request may complete the login
             }
             most = Admission.LOGIN_BYTES;
-            hint = " before the login";
+            hint = " before authentication";
         }
         if (length < least || length > most) {
-            refuse("a frame of " + Integer.toUnsignedString(length) + " bytes was announced, and " + least + " to "
-                    + most + " are allowed" + hint);
+            refuse("the request size of " + Integer.toUnsignedString(length) + " bytes is outside the allowed range of "
+                    + least + " to " + most + hint);
             return false;
         }
         return true;
@@ -255,7 +255,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (!Api.needsNoLogin(frame.apiKey())) {
             // A member that has just left its group with its login would otherwise begin to join again.
             if (!login.isOpen() || login.isRevoked()) {
-                refuse(login.isOpen() ? "its login has ended" : "the client has not logged in, and security is on");
+                refuse(
+                        login.isOpen()
+                                ? "its credentials have expired or were revoked"
+                                : "the client has not authenticated, and security is enabled");
                 return null;
             }
             login.used();
@@ -264,7 +267,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         short version = frame.apiVersion();
         if (api == null || !(api.serves(version) || api.key() == Api.API_VERSIONS)) {
             services.traffic().refused(String.valueOf(channel.remoteAddress()), frame.apiKey(), version);
-            refuse("API " + frame.apiKey() + " in version " + version + " is not served");
+            refuse("API key " + frame.apiKey() + ", version " + version + " is not supported");
             return null;
         }
         return api;
@@ -278,7 +281,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 .whenComplete((answer, failure) -> onLoop(() -> {
                     isLoggingIn = false;
                     if (answer == null) {
-                        refuse("its login was refused");
+                        refuse("authentication failed");
                         return;
                     }
                     ByteBuf out = channel.alloc().buffer(Integer.BYTES + answer.length);
@@ -311,8 +314,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         } else if (fault.code() == ErrorCode.OVERLOADED) {
             refuse(fault.message());
         } else {
-            LOG.error("Unexpected error in a request of API {}", api.key(), failure);
-            refuse("the request failed in the broker; its log has the reason");
+            LOG.error("Unexpected error while handling a Kafka request with API key {}", api.key(), failure);
+            refuse("the request failed with an internal error; see the broker's log");
         }
     }
 
@@ -327,7 +330,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         written.addListener(done -> exchange.release());
         if (login.hasFailed()) {
             services.traffic().failedLogin();
-            written.addListener(done -> refuse("its login was refused"));
+            written.addListener(done -> refuse("authentication failed"));
         } else {
             login.watch(channel, this::refuse);
         }
@@ -343,7 +346,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 .schedule(
                         () -> {
                             if (chunks.progress() == before && !channel.isWritable()) {
-                                refuse("the client read no response for "
+                                refuse("the client did not read any response for "
                                         + limits.stallTime().toSeconds() + " s");
                             } else {
                                 watch(chunks, written, chunks.progress());
@@ -360,7 +363,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         long frameTime = limits.frameTime().toNanos();
         long idleTime = limits.idleTime().toNanos();
         if (frames.awaitsClient() && running.isEmpty() && quiet >= frameTime) {
-            refuse("the rest of a request did not arrive within "
+            refuse("a request was not fully received within "
                     + limits.frameTime().toSeconds() + " s");
         } else if (running.isEmpty() && frames.isEmpty() && quiet >= idleTime) {
             var unused = channel.close();
@@ -389,7 +392,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void refuse(String reason) {
         if (!isClosed) {
             isClosed = true;
-            LOG.info("The Kafka connection of {} is closed: {}", channel.remoteAddress(), reason);
+            LOG.info("Closing the Kafka connection from {}: {}", channel.remoteAddress(), reason);
             var unused = channel.close();
         }
     }
@@ -408,7 +411,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext handler, Throwable failure) {
-        LOG.debug("The Kafka connection of {} broke", channel.remoteAddress(), failure);
+        LOG.debug("The Kafka connection from {} failed", channel.remoteAddress(), failure);
         var unused = channel.close();
     }
 }

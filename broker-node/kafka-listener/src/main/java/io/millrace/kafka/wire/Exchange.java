@@ -220,7 +220,7 @@ final class Exchange {
         try {
             executor.execute(() -> run(step));
         } catch (RejectedExecutionException e) {
-            response.completeExceptionally(new BadFrameException("the broker is stopping or overloaded"));
+            response.completeExceptionally(new BadFrameException("the broker is shutting down or overloaded"));
         }
     }
 

@@ -72,8 +72,8 @@ final class RequestParser extends ByteBufferAccessor {
         } catch (TooLargeException e) {
             return null;
         } catch (RuntimeException e) {
-            throw new BadFrameException("a request of API " + api.key() + " cannot be read: "
-                    + (e.getMessage() == null ? "it ends too early" : e.getMessage()));
+            throw new BadFrameException("failed to parse a request with API key " + api.key() + ": "
+                    + (e.getMessage() == null ? "the request is truncated" : e.getMessage()));
         }
     }
 
@@ -96,7 +96,7 @@ final class RequestParser extends ByteBufferAccessor {
         lastNumber = 0;
         if (length > maxList) {
             throw new IllegalArgumentException(
-                    "a list has " + length + " elements, and the maximum is " + maxList + "; split the request");
+                    "a list has " + length + " elements, but the maximum is " + maxList + "; split the request");
         }
         count(length);
         return super.remaining();
@@ -106,7 +106,7 @@ final class RequestParser extends ByteBufferAccessor {
     @Override
     public byte[] readArray(int size) {
         if (size < 0 || size > buffer().remaining()) {
-            throw new IllegalArgumentException("a field of " + size + " bytes reaches beyond the request");
+            throw new IllegalArgumentException("a field of " + size + " bytes extends beyond the end of the request");
         }
         charge(2L * size); // a string may take two bytes for each one
         byte[] array = new byte[size];
@@ -124,7 +124,7 @@ final class RequestParser extends ByteBufferAccessor {
         elements += more;
         if (elements > maxElements) {
             throw new IllegalArgumentException(
-                    "its lists have more than " + maxElements + " elements together; split the request");
+                    "the request's lists have more than " + maxElements + " elements in total; split the request");
         }
         charge((long) more * ELEMENT_BYTES);
     }

@@ -69,7 +69,7 @@ public final class WarmUp implements Runnable {
                 TimeUnit.MILLISECONDS.sleep(20); // in favour of the other work of a start
             }
         } catch (IOException e) {
-            LOG.debug("The Kafka listener is not warmed up", e);
+            LOG.debug("Failed to warm up the Kafka listener", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

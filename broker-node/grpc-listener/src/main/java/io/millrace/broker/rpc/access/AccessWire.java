@@ -30,7 +30,7 @@ final class AccessWire {
             case CERTIFICATE -> User.Method.CERTIFICATE;
             case OIDC -> User.Method.OIDC;
             case UNRECOGNIZED ->
-                throw Errors.invalid("", "The login method is unknown.").asException();
+                throw Errors.invalid("", "Unknown authentication method.").asException();
         };
     }
 
@@ -114,8 +114,7 @@ final class AccessWire {
 
     static Resource.Kind kind(AccessResourceKind kind) {
         if (kind == AccessResourceKind.UNRECOGNIZED || kind.getNumber() == 0) {
-            throw Errors.invalid("", "The kind of resource is missing or unknown.")
-                    .asException();
+            throw Errors.invalid("", "The resource type is missing or unknown.").asException();
         }
         return Resource.Kind.valueOf(kind.name().substring(PREFIX.length()));
     }

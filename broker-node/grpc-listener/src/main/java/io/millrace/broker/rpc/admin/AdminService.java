@@ -184,7 +184,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             case UNRECOGNIZED ->
                 throw Errors.invalid(
                                 Topic.resource(request.getName()),
-                                "Placement " + request.getPlacementValue() + " is not known to this broker.")
+                                "This broker does not support placement " + request.getPlacementValue() + ".")
                         .asException();
         };
     }
@@ -199,8 +199,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             TopicPage page = TopicPage.of(visible, request);
             AnswerMemory.reserve(
                     page.bytes(),
-                    "The topics have too many partitions for one answer. Update the client: newer ones read the list"
-                            + " page by page (page_size). Or leave the partitions out (without_partitions).");
+                    "The topics have too many partitions for one response. Upgrade to a client that uses"
+                            + " pagination (page_size), or omit the partitions (without_partitions).");
             ListTopicsResponse.Builder response =
                     ListTopicsResponse.newBuilder().setTotal(page.total()).setHasMore(page.hasMore());
             page.topics()
@@ -230,7 +230,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         Unary.answer(responses, errors, () -> {
             Topic topic = partitions.topic(Callers.current(), request.getName());
             if (request.getFromPartition() < 0 || request.getMaxPartitions() < 0) {
-                throw Errors.invalid(topic.resource(), "from_partition and max_partitions are not negative.")
+                throw Errors.invalid(topic.resource(), "from_partition and max_partitions must not be negative.")
                         .asException();
             }
             Numbers wanted = Numbers.of(request.getFromPartition(), request.getMaxPartitions());
@@ -480,7 +480,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             case BROKER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
                 throw Errors.invalid(
                                 "broker/" + broker,
-                                "Change " + request.getChangeValue() + " is not known to this broker.")
+                                "This broker does not support broker change type " + request.getChangeValue() + ".")
                         .asException();
         };
     }

@@ -64,7 +64,7 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
                         telling);
             }
             case TARGET_NOT_SET ->
-                throw Errors.invalid(topic.resource(), "Neither a key nor a record is named.")
+                throw Errors.invalid(topic.resource(), "The request must specify a key or a record to erase.")
                         .asException();
         };
     }

@@ -24,7 +24,8 @@ public record VerifyCalls(Verification verification, Partitions partitions, Erro
         responses.setOnCancelHandler(() -> {}); // the listener checks for cancellation
         try {
             if (request.getBytesPerSecond() < 0) {
-                throw Errors.invalid("", "bytes_per_second is negative.").asException();
+                throw Errors.invalid("", "bytes_per_second must not be negative.")
+                        .asException();
             }
             Topic topic = request.getTopic().isEmpty() ? null : partitions.topic(Callers.current(), request.getTopic());
             verification.run(

@@ -51,7 +51,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
     /** @param maxBytes maximum size of the answer to a unary call */
     public AnswerMemory(ServerCall<Q, A> call, ConnectionBuffers.Account account, long maxBytes, Errors errors) {
         super(call, errors);
-        this.hold = account.hold(() -> reset.reset("the client does not read its responses"));
+        this.hold = account.hold(() -> reset.reset("the client is not reading its responses"));
         this.maxBytes = maxBytes;
         this.isUnary = call.getMethodDescriptor().getType() == MethodType.UNARY;
     }
@@ -97,8 +97,8 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
             return Fault.of(
                     ErrorCode.INVALID_REQUEST,
                     "",
-                    "The answer would take about " + (bytes >> 20) + " MiB, and one may take " + (maxBytes >> 20)
-                            + " MiB. " + remedy,
+                    "The response would be about " + (bytes >> 20) + " MiB, which exceeds the limit of "
+                            + (maxBytes >> 20) + " MiB. " + remedy,
                     new Fault.LimitHit("limits.bytes-in-flight", maxBytes, bytes));
         }
         return hold.tryResize(bytes < READY_BYTES ? 0 : bytes)
@@ -106,7 +106,8 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
                 : Fault.of(
                         ErrorCode.OVERLOADED,
                         "",
-                        "Answers that other clients have not taken yet use the memory for answers. Try again.");
+                        "The broker's response memory is full of responses that other clients have not read yet."
+                                + " Try again.");
     }
 
     @Override
@@ -120,7 +121,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
         releaseSent();
         if (size <= Admission.SMALL_BYTES || !hasRecords(message)) {
             unsentBytes += size;
-            Fault fault = charge(unsentBytes, "Ask for less at a time.");
+            Fault fault = charge(unsentBytes, "Request less data per call.");
             if (fault != null) {
                 // The handler has run, so it may have changed something.
                 refuse(new Fault(fault.code(), fault.message(), fault.resource(), Effect.UNKNOWN, fault.detail()));

@@ -55,7 +55,7 @@ public final class CallReset {
     public static CallReset of(Context context) {
         CallReset reset = KEY.get(context);
         if (reset == null) {
-            throw new IllegalStateException("not in the handler of a call");
+            throw new IllegalStateException("Not called from a gRPC call handler");
         }
         return reset;
     }

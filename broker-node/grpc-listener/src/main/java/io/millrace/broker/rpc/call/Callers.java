@@ -129,7 +129,7 @@ public final class Callers implements ServerInterceptor {
                     ? Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             "",
-                            "The broker is starting, and may not know the login yet. Try again.")
+                            "The broker is starting and may not have loaded these credentials yet. Try again.")
                     : e.fault();
             call.close(Errors.described(fault), errors.trailers(fault));
             return new ServerCall.Listener<>() {};
@@ -155,7 +155,10 @@ public final class Callers implements ServerInterceptor {
 
     /** Returns the refusal of a call without a login. */
     public static FaultException loginRequired() {
-        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "The broker requires a login, and the call has none.")
+        return Fault.of(
+                        ErrorCode.UNAUTHENTICATED,
+                        "",
+                        "The broker requires a login, but the request has no credentials.")
                 .asException();
     }
 
@@ -241,7 +244,7 @@ public final class Callers implements ServerInterceptor {
                     stream.caller().login().renew(next);
                 } else {
                     // Other brokers keep the roles with which a forwarded stream began.
-                    stream.call().reset("the roles of the login have changed");
+                    stream.call().reset("the user's roles have changed");
                 }
             }
         }
@@ -251,7 +254,7 @@ public final class Callers implements ServerInterceptor {
     public void endInvalid() {
         for (OpenStream stream : streams) {
             if (!logins.isValid(stream.caller())) {
-                stream.call().reset("the login has ended");
+                stream.call().reset("the credentials have expired or were revoked");
             }
         }
     }

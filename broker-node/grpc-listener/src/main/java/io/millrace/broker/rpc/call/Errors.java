@@ -94,7 +94,11 @@ public final class Errors {
 
     private static void logIfOurs(Fault fault, Throwable failure) {
         if (fault.code() == ErrorCode.INTERNAL) {
-            LOG.error("A call failed by a bug: {} (request {})", fault.message(), RequestId.ofCurrentCall(), failure);
+            LOG.error(
+                    "Unexpected error in a gRPC call: {} (request {})",
+                    fault.message(),
+                    RequestId.ofCurrentCall(),
+                    failure);
         }
     }
 

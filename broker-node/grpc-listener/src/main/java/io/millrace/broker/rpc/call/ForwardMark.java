@@ -39,7 +39,7 @@ public final class ForwardMark implements ServerInterceptor {
         }
         String id = headers.get(BROKER);
         if (id != null && !BROKER_ID.matcher(id).matches()) {
-            Fault fault = Errors.invalid("", "The metadata millrace-broker is not a number. Set it to a broker's id.");
+            Fault fault = Errors.invalid("", "The millrace-broker header must be a numeric broker ID.");
             call.close(Errors.described(fault), errors.trailers(fault));
             return new ServerCall.Listener<>() {};
         }

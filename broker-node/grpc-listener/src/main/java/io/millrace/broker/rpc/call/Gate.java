@@ -67,7 +67,9 @@ public final class Gate implements ServerInterceptor {
 
     public Fault stoppingFault() {
         return Fault.of(
-                ErrorCode.STOPPING, "broker/" + brokerId, "The broker is stopping; try another one, or again later.");
+                ErrorCode.STOPPING,
+                "broker/" + brokerId,
+                "The broker is shutting down. Try another broker, or retry later.");
     }
 
     @Override
@@ -105,14 +107,14 @@ public final class Gate implements ServerInterceptor {
         try {
             version = Integer.parseInt(client);
         } catch (NumberFormatException e) {
-            return Errors.invalid("", "The metadata millrace-protocol is '" + client + "', not a number.");
+            return Errors.invalid("", "The millrace-protocol header must be a number, not '" + client + "'.");
         }
         return version >= 1 && version <= PROTOCOL
                 ? null
                 : Fault.of(
                         ErrorCode.UNSUPPORTED_VERSION,
                         "",
-                        "The client speaks protocol " + version + "; this broker speaks 1 to " + PROTOCOL
-                                + ". Update the broker, or use an older client.");
+                        "The client uses protocol version " + version + ", but this broker supports versions 1 to "
+                                + PROTOCOL + ". Upgrade the broker, or use an older client.");
     }
 }

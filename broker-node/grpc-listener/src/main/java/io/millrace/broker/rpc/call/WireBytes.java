@@ -40,7 +40,7 @@ public final class WireBytes {
             return null;
         }
         if (bytes.size() != IdBytes.LENGTH) {
-            Fault fault = Errors.invalid("", field + " has 16 bytes, not " + bytes.size() + ".");
+            Fault fault = Errors.invalid("", field + " must be 16 bytes long, not " + bytes.size() + ".");
             throw fault.asException();
         }
         return IdBytes.id(bytes);
@@ -52,7 +52,7 @@ public final class WireBytes {
 
         @Override
         public void write(byte value) {
-            throw new AssertionError("byte strings write arrays");
+            throw new AssertionError("Unexpected single-byte write from a ByteString");
         }
 
         @Override

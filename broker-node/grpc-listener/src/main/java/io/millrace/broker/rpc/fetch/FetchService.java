@@ -115,15 +115,16 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         if (request.getWhereCount() > MAX_FILTERS) {
             throw Errors.invalid(
                             Topic.resource(request.getTopic()),
-                            "A subscription has at most " + MAX_FILTERS + " filters, not " + request.getWhereCount()
-                                    + ".")
+                            "A subscription can have at most " + MAX_FILTERS + " filters, but this one has "
+                                    + request.getWhereCount() + ".")
                     .asException();
         }
         List<HeaderMatch> matches = request.getWhereList().stream()
                 .map(filter -> new HeaderMatch(filter.getKey(), ImmutableSet.copyOf(filter.getValuesList())))
                 .toList();
         if (request.getLimit() < 0) {
-            throw Errors.invalid(Topic.resource(request.getTopic()), "The limit is not negative; 0 is none.")
+            throw Errors.invalid(
+                            Topic.resource(request.getTopic()), "The limit must not be negative. Use 0 for no limit.")
                     .asException();
         }
         return new RecordMessages(

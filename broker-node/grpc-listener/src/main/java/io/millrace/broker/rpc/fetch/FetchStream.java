@@ -166,7 +166,7 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     }
 
     private void onStall(String why) {
-        LOG.info("A Fetch stream is reset: {}", why);
+        LOG.info("Resetting a Fetch stream: {}", why);
         call.reset(why);
     }
 

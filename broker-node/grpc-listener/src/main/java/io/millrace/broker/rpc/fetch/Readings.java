@@ -53,7 +53,9 @@ record Readings(
     private FetchQuery query(FetchRequest request) {
         if (request.getPartsCount() > MAX_PARTS) {
             throw Errors.invalid(
-                            "", "A fetch has at most " + MAX_PARTS + " parts, not " + request.getPartsCount() + ".")
+                            "",
+                            "A fetch request can have at most " + MAX_PARTS + " parts, but this one has "
+                                    + request.getPartsCount() + ".")
                     .asException();
         }
         List<FetchQuery.Part> parts = new ArrayList<>(request.getPartsCount());

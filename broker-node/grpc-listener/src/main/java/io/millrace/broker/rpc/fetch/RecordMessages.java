@@ -130,7 +130,7 @@ final class RecordMessages {
                 runs.remove();
             } catch (InvalidBatchException e) {
                 String resource = Topic.resource(topic, run.partition().number());
-                failure = Fault.of(e.code(), resource, "The stored batch cannot be unpacked: " + e.getMessage());
+                failure = Fault.of(e.code(), resource, "Failed to decode the stored record batch: " + e.getMessage());
                 clear();
             }
             addPosition(run.partition(), message);

@@ -166,7 +166,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                         home.ask(broker, GroupServiceGrpc.getListGroupsMethod(), request, deadlines.ofCall())
                                 .getGroupsList());
             } catch (FaultException e) {
-                response.addProblems("Groups of broker " + broker + " are missing: "
+                response.addProblems("Failed to list the groups on broker " + broker + ": "
                         + e.fault().message());
             }
         }
@@ -326,7 +326,9 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                 value = wallClock.millis() - request.getBackMillis();
             }
             default ->
-                throw Errors.invalid(GroupName.resource(request.getGroup()), "Say where to: point or back_millis.")
+                throw Errors.invalid(
+                                GroupName.resource(request.getGroup()),
+                                "The request must specify a target position: set point or back_millis.")
                         .asException();
         }
         ResetGroupResponse.Builder response = ResetGroupResponse.newBuilder();

@@ -48,19 +48,22 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
     Joining joining(JoinRequest.Hello hello, String host) {
         String resource = GroupName.resource(hello.getGroup());
         if (hello.getTopicsCount() == 0 || hello.getTopicsCount() > MAX_TOPICS) {
-            throw Errors.invalid(resource, "A member reads 1 to " + MAX_TOPICS + " topics.")
+            throw Errors.invalid(resource, "A group member must subscribe to between 1 and " + MAX_TOPICS + " topics.")
                     .asException();
         }
         if (hello.getInstance().length() > LONGEST_NAME
                 || hello.getClientId().length() > LONGEST_NAME
                 || hello.getRack().length() > LONGEST_NAME) {
-            throw Errors.invalid(resource, "instance, client_id and rack have at most " + LONGEST_NAME + " characters.")
+            throw Errors.invalid(
+                            resource,
+                            "instance, client_id and rack must not be longer than " + LONGEST_NAME + " characters.")
                     .asException();
         }
         if (!Stream.of(hello.getInstance(), hello.getClientId(), hello.getRack())
                 .allMatch(GroupWire::isPrintable)) {
             throw Errors.invalid(
-                            resource, "instance, client_id and rack have no line breaks and no control characters.")
+                            resource,
+                            "instance, client_id and rack must not contain line breaks or control characters.")
                     .asException();
         }
         long timeout = hello.getSessionTimeoutMillis() == 0
@@ -69,8 +72,8 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
         if (timeout < SHORTEST_SESSION_MILLIS || timeout > LONGEST_SESSION_MILLIS) {
             throw Errors.invalid(
                             resource,
-                            "session_timeout_millis is 0 (the default), or " + SHORTEST_SESSION_MILLIS + " to "
-                                    + LONGEST_SESSION_MILLIS + ".")
+                            "session_timeout_millis must be between " + SHORTEST_SESSION_MILLIS + " and "
+                                    + LONGEST_SESSION_MILLIS + ", or 0 for the default.")
                     .asException();
         }
         UUID member = WireBytes.idOrNull(hello.getMemberId(), "member_id");
@@ -137,7 +140,7 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
     private static PartitionId partition(ByteString topic, int number) {
         UUID id = WireBytes.idOrNull(topic, "topic_id");
         if (id == null || number < 0) {
-            throw Errors.invalid("", "A partition is known by its topic_id, 16 bytes, and its number.")
+            throw Errors.invalid("", "A partition must have a 16-byte topic_id and a non-negative partition number.")
                     .asException();
         }
         return new PartitionId(id, number);
@@ -161,7 +164,7 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
         } else if (message instanceof GroupAction.Fence fence) {
             out.setFenced(fenced(fence.why()));
         } else {
-            throw new AssertionError("a message without a form: " + message);
+            throw new AssertionError("Unsupported group message: " + message);
         }
         return out.build();
     }
@@ -171,11 +174,12 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
             case TIMED_OUT ->
                 fenced(
                         FencedReason.SESSION_TIMED_OUT,
-                        "No ping came for the session timeout; the partitions have gone to others.");
+                        "No heartbeat was received within the session timeout. The member's partitions were"
+                                + " reassigned.");
             case REPLACED ->
                 fenced(
                         FencedReason.REPLACED,
-                        "Another member came under the same instance name, and has the partitions.");
+                        "Another member joined with the same instance name and took over the partitions.");
             case GROUP_DELETED -> fenced(FencedReason.GROUP_DELETED, "The group was deleted.");
         };
     }

@@ -109,7 +109,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
 
     private void join(JoinRequest request) {
         if (!request.hasHello()) {
-            throw Errors.invalid("", "The first message of a member is a Hello.")
+            throw Errors.invalid("", "The first message on a Join stream must be Hello.")
                     .asException();
         }
         group = request.getHello().getGroup();
@@ -138,10 +138,11 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
                         GroupWire.held(request.getReleased().getFencedList()));
             case LEAVE -> member.left();
             case HELLO ->
-                throw Errors.invalid("", "A member says Hello once on each stream.")
+                throw Errors.invalid("", "Hello can be sent only once per stream.")
                         .asException();
             case MESSAGE_NOT_SET ->
-                throw Errors.invalid("", "The message is empty, or of a newer protocol.")
+                throw Errors.invalid(
+                                "", "The message is empty, or uses a newer protocol version than this broker supports.")
                         .asException();
         }
     }
@@ -175,7 +176,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
             }
             unread = responses.isReady() ? 0 : unread + 1;
             if (unread > MAX_UNREAD) {
-                reset.reset("the member does not read");
+                reset.reset("the group member is not reading its responses");
             } else if (unread == 0 || !(message instanceof GroupAction.Pong)) {
                 responses.onNext(response);
             }

@@ -70,7 +70,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
         if (member == null) {
             throw Errors.invalid(
                             GroupName.resource(request.getGroup()),
-                            "member_id is missing: 16 bytes that the member chose.")
+                            "member_id is required. It must be a 16-byte ID chosen by the member.")
                     .asException();
         }
         List<Positions.ClaimPart> parts = request.getPartsList().stream()

@@ -74,7 +74,7 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
     public void publish(PublishRequest request, StreamObserver<PublishResponse> responses) {
         Unary.answerLater(responses, errors, () -> {
             // A refusal of the answer must come before the records are stored.
-            AnswerMemory.reserve((long) RESULT_BYTES * request.getRecordsCount(), "Publish fewer records at a time.");
+            AnswerMemory.reserve((long) RESULT_BYTES * request.getRecordsCount(), "Publish fewer records per request.");
             return publishing.publish(Callers.current(), request);
         });
     }

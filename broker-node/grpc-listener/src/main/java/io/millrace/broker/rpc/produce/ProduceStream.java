@@ -145,8 +145,7 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
             if (!part.getFacts().isEmpty() || part.getExpectedEndOffset() < 0) {
                 throw Errors.invalid(
                                 resource(part),
-                                "The field facts is reserved; this broker does not use it. An expected_end_offset is"
-                                        + " not negative.")
+                                "The reserved field facts must be empty, and expected_end_offset must not be negative.")
                         .asException();
             }
             return appends.append(

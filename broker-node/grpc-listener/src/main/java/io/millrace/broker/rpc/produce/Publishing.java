@@ -95,7 +95,7 @@ public record Publishing(
             if (each.getOffset() < 0 || ends.put(each.getPartition(), each.getOffset()) != null) {
                 throw Errors.invalid(
                                 Topic.resource(request.getTopic(), each.getPartition()),
-                                "An expected end is not negative, and there is one for a partition.")
+                                "An expected end offset must not be negative, and can be specified only once per partition.")
                         .asException();
             }
         }
@@ -157,7 +157,7 @@ public record Publishing(
         if (request.getSequence() < 0) {
             throw Errors.invalid(
                             Topic.resource(request.getTopic()),
-                            "A sequence is not negative: " + request.getSequence() + ".")
+                            "The sequence number must not be negative, but is " + request.getSequence() + ".")
                     .asException();
         }
         return NumberedRequest.of(request.getProducer(), request.getSequence());

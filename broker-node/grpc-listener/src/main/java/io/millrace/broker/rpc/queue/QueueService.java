@@ -166,7 +166,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     private static Numbers numbers(String queue, int from, int most) {
         if (from < 0 || most < 0) {
-            throw Errors.invalid(QueueEntry.resource(queue), "from_partition and max_partitions are not negative.")
+            throw Errors.invalid(QueueEntry.resource(queue), "from_partition and max_partitions must not be negative.")
                     .asException();
         }
         return Numbers.of(from, most);
@@ -224,7 +224,9 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         Unary.answerLater(responses, errors, () -> {
             int limit = request.getLimit() == 0 ? USUAL_PAGE : request.getLimit();
             if (limit < 1 || limit > LARGEST_PAGE || request.getFromOffset() < 0) {
-                throw Errors.invalid("queue/" + request.getQueue(), "The limit is 1 to 1,000, the offset not negative.")
+                throw Errors.invalid(
+                                "queue/" + request.getQueue(),
+                                "The limit must be between 1 and 1,000, and the offset must not be negative.")
                         .asException();
             }
             return queues.browser()
@@ -257,7 +259,9 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                     || request.getFromOffset() < 0
                     || ((request.getOffsetsCount() > 0 || request.getFromOffset() > 0) && !request.hasPartition())) {
                 throw Errors.invalid(
-                                "queue/" + request.getQueue(), "Offsets are of one partition; a limit is not negative.")
+                                "queue/" + request.getQueue(),
+                                "limit and from_offset must not be negative, and offsets can be specified only together"
+                                        + " with a partition.")
                         .asException();
             }
             DeadMessages.Selection selection = new DeadMessages.Selection(
@@ -307,7 +311,9 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             case POINT -> StartPoints.of(request.getPoint(), new Fetches.StartPoint.AtEnd());
             case BACK_MILLIS -> new Fetches.StartPoint.AtTime(wallClock.millis() - request.getBackMillis());
             case TO_NOT_SET ->
-                throw Errors.invalid(QueueEntry.resource(request.getQueue()), "Say where to: point or back_millis.")
+                throw Errors.invalid(
+                                QueueEntry.resource(request.getQueue()),
+                                "The request must specify a target position: set point or back_millis.")
                         .asException();
         };
     }
@@ -315,7 +321,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     /** Returns the partition number; -1: all partitions. */
     private static int partition(String queue, boolean isNamed, int number) {
         if (isNamed && number < 0) {
-            throw Errors.invalid(QueueEntry.resource(queue), "Partitions are numbered from 0.")
+            throw Errors.invalid(QueueEntry.resource(queue), "The partition number must not be negative.")
                     .asException();
         }
         return isNamed ? number : -1;
@@ -341,7 +347,9 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                     .messages();
         }
         if (!request.getReason().isEmpty()) {
-            throw Errors.invalid(QueueEntry.resource(request.getQueue()), "Only dead messages have a reason.")
+            throw Errors.invalid(
+                            QueueEntry.resource(request.getQueue()),
+                            "A reason filter can be used only when purging dead messages.")
                     .asException();
         }
         return new QueueHistory(admin())
@@ -397,7 +405,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                 || (isMoved ? !QueueWire.isDelay(request.getDelayMillis()) : !request.getCancel())) {
             throw Errors.invalid(
                             QueueEntry.resource(queue),
-                            "An offset is not negative; it is followed by a delay from 0 to 366 days, or by cancel.")
+                            "The request must have a non-negative offset, and either a delay of 0 to 366 days or cancel.")
                     .asException();
         }
         if (isMoved) {

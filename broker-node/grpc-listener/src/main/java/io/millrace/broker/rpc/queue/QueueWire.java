@@ -77,7 +77,7 @@ final class QueueWire {
                     case LINEAR -> Backoff.LINEAR;
                     case EXPONENTIAL -> Backoff.EXPONENTIAL;
                     case RETRY_BACKOFF_UNSPECIFIED, UNRECOGNIZED ->
-                        throw Errors.invalid("", "The backoff is of a newer protocol.")
+                        throw Errors.invalid("", "The retry backoff type is missing, or not supported by this broker.")
                                 .asException();
                 },
                 all.getRetryDelayMillis(),
@@ -171,14 +171,15 @@ final class QueueWire {
             case REJECT -> Kind.REJECT;
             case EXTEND -> Kind.EXTEND;
             case SETTLE_AS_UNSPECIFIED, UNRECOGNIZED ->
-                throw Errors.invalid("", "A settlement says what the message is settled as.")
+                throw Errors.invalid("", "The settlement type is missing or unknown.")
                         .asException();
         };
         long delay = wire.hasDelayMillis() ? wire.getDelayMillis() : -1;
         if (wire.getOffset() < 0 || wire.getAttempt() < 1 || delay < -1 || delay > LONGEST_DELAY_MILLIS) {
             throw Errors.invalid(
                             "",
-                            "A settlement has the offset and the attempt of its delivery, and a delay of 0 to 366 days.")
+                            "A settlement must have the offset and attempt number of its delivery, and any delay"
+                                    + " must be between 0 and 366 days.")
                     .asException();
         }
         long to = wire.hasToOffset() ? wire.getToOffset() : wire.getOffset() + 1;
@@ -188,8 +189,8 @@ final class QueueWire {
                 || (isRun && (kind != Kind.ACK || wire.getAttempt() != 1))) {
             throw Errors.invalid(
                             "",
-                            "A settlement of several messages is an ACK of attempt 1, of at most " + Settling.MOST
-                                    + ".")
+                            "A range settlement must be an ACK of attempt 1, and must cover between 1 and "
+                                    + Settling.MOST + " messages.")
                     .asException();
         }
         return new Settling(

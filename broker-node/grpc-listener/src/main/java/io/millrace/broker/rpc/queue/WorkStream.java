@@ -106,12 +106,12 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
 
     private void join(WorkRequest request) {
         if (!request.hasHello()) {
-            throw Errors.invalid("", "The first message of a worker is a Hello.")
+            throw Errors.invalid("", "The first message on a Work stream must be Hello.")
                     .asException();
         }
         WorkRequest.Hello hello = request.getHello();
         if (!hello.getSessionId().isEmpty() && hello.getSessionId().size() != IdBytes.LENGTH) {
-            throw Errors.invalid("", "A session id has 16 bytes.").asException();
+            throw Errors.invalid("", "The session ID must be 16 bytes long.").asException();
         }
         id = hello.getSessionId().isEmpty()
                 ? new UUID(random.nextLong(), random.nextLong())
@@ -158,7 +158,7 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
             case CREDIT -> {
                 WorkRequest.Credit credit = request.getCredit();
                 if (credit.getMessages() < 0 || credit.getBytes() < 0) {
-                    throw Errors.invalid("", "Credit is only given. Drain takes it back.")
+                    throw Errors.invalid("", "Credit must not be negative. Send Drain to withdraw credit.")
                             .asException();
                 }
                 worker.credit(credit.getMessages(), credit.getBytes());
@@ -178,10 +178,11 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
                 }
             }
             case HELLO ->
-                throw Errors.invalid("", "A worker says Hello once on each stream.")
+                throw Errors.invalid("", "Hello can be sent only once per stream.")
                         .asException();
             case MESSAGE_NOT_SET ->
-                throw Errors.invalid("", "The message is empty, or of a newer protocol.")
+                throw Errors.invalid(
+                                "", "The message is empty, or uses a newer protocol version than this broker supports.")
                         .asException();
         }
     }
@@ -190,7 +191,9 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
         int count = settle.getSettlementsCount();
         if (count < 1 || count > MAX_SETTLEMENTS) {
             throw Errors.invalid(
-                            "", "There are 1 to " + MAX_SETTLEMENTS + " settlements in a request, not " + count + ".")
+                            "",
+                            "A request must contain between 1 and " + MAX_SETTLEMENTS
+                                    + " settlements, but this one has " + count + ".")
                     .asException();
         }
         List<Settling> wanted =

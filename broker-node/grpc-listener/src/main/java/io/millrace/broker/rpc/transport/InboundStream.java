@@ -203,7 +203,7 @@ final class InboundStream {
 
     private boolean has(int bytes) {
         if (queue.size() < bytes && isHalfClosed) {
-            throw invalid("The stream ends within a request.");
+            throw invalid("The stream ended in the middle of a request.");
         }
         return queue.size() >= bytes;
     }
@@ -232,7 +232,7 @@ final class InboundStream {
     private boolean collect(Incoming request, AdmittedCall<?, ?> accepted) throws Http2Exception {
         boolean isSingle = accepted.rules().isSingle();
         if (isSingle && queue.size() > request.length) {
-            throw invalid("This call takes one request, and the client has sent more.");
+            throw invalid("This method accepts a single request, but the client sent more than one.");
         }
         // The handler of a single request runs at the end of the stream. Until then the request counts as incomplete.
         boolean isComplete = has(request.length) && (isHalfClosed || !isSingle);
@@ -328,7 +328,7 @@ final class InboundStream {
         boolean isArriving = request != null && request.wire == null && !request.isPaused;
         if (call != null && request != null && isArriving && ++request.seconds > ARRIVAL_SECONDS) {
             close();
-            call.reset("a request did not arrive completely within " + ARRIVAL_SECONDS + " s");
+            call.reset("a request was not fully received within " + ARRIVAL_SECONDS + " s");
         }
     }
 

@@ -66,7 +66,7 @@ public final class ParsedSize {
         }
         if (depth > MAX_DEPTH) {
             throw refusal(
-                    "The request is nested deeper than " + MAX_DEPTH + " levels.",
+                    "The request is nested more than " + MAX_DEPTH + " levels deep.",
                     new Fault.LimitHit("depth", MAX_DEPTH, depth));
         }
         if (field == null) {
@@ -83,7 +83,7 @@ public final class ParsedSize {
         bytes += more;
         if (bytes > limitBytes) {
             throw refusal(
-                    "The request has too many elements: it would take more than " + (limitBytes >> 20)
+                    "The request has too many elements: parsing it would need more than " + (limitBytes >> 20)
                             + " MiB of memory. Send several smaller requests.",
                     new Fault.LimitHit("limits.bytes-in-flight", limitBytes, bytes));
         }
@@ -107,7 +107,8 @@ public final class ParsedSize {
         for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
             int wireType = WireFormat.getTagWireType(tag);
             if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {
-                throw new InvalidProtocolBufferException("it contains a group, which no message of the API has");
+                throw new InvalidProtocolBufferException(
+                        "it contains a protobuf group field, which the API does not use");
             }
             FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             boolean isDelimited = wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;

@@ -114,7 +114,7 @@ final class RequestFrames extends Http2FrameListenerDecorator {
         countReply();
         Http2Stream stream = grpc.connection().stream(id);
         if (stream.getProperty(key) != null) {
-            throw Http2Exception.streamError(id, Http2Error.PROTOCOL_ERROR, "A gRPC request has no trailers");
+            throw Http2Exception.streamError(id, Http2Error.PROTOCOL_ERROR, "A gRPC request must not have trailers");
         }
         // The console's connection carries the calls of many HTTP clients.
         Accounts payer = transport.isOfConsole(headers) ? transport.newAccounts() : accounts;

@@ -26,7 +26,7 @@ public final class RequestMemory {
 
     /** Returns that of the call whose handler runs on this thread. */
     public static RequestMemory ofCurrentCall() {
-        return Objects.requireNonNull(KEY.get(), "not in the handler of a call");
+        return Objects.requireNonNull(KEY.get(), "Not called from a gRPC call handler");
     }
 
     void set(Grant next) {
@@ -41,7 +41,7 @@ public final class RequestMemory {
 
     /** Takes the grant of the current request, for work that ends without the client's help. The caller closes it. */
     public Grant take() {
-        Grant taken = Objects.requireNonNull(grant, "there is no request");
+        Grant taken = Objects.requireNonNull(grant, "No request is in progress");
         grant = null;
         return taken;
     }
@@ -64,7 +64,7 @@ public final class RequestMemory {
         return Fault.of(
                 ErrorCode.OVERLOADED,
                 "",
-                "The waiting requests of this and other connections use all memory for them. Try again, with fewer"
+                "The broker's memory limit for waiting requests is reached. Try again with fewer"
                         + " concurrent calls.");
     }
 

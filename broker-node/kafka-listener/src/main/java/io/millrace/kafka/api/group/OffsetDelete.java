@@ -45,7 +45,7 @@ record OffsetDelete(KafkaCore core, Coordinator groups) implements Api.Handler<O
             throw GroupName.invalid(call.caller().qualify("")).asException();
         }
         if (view == null) {
-            throw Fault.of(ErrorCode.UNKNOWN_GROUP, resource, "There is no such group.")
+            throw Fault.of(ErrorCode.UNKNOWN_GROUP, resource, "The group does not exist.")
                     .asException();
         }
         Map<String, Set<Integer>> wanted = new LinkedHashMap<>();
@@ -55,7 +55,10 @@ record OffsetDelete(KafkaCore core, Coordinator groups) implements Api.Handler<O
         });
         Set<String> subscribed = ConsumerProtocol.subscribed(view.snapshot(), wanted.keySet());
         if (subscribed == null) {
-            throw Fault.of(ErrorCode.GROUP_HAS_MEMBERS, resource, "The group has members that are no consumers.")
+            throw Fault.of(
+                            ErrorCode.GROUP_HAS_MEMBERS,
+                            resource,
+                            "The group has members that do not use the consumer protocol.")
                     .asException();
         }
         List<PartitionId> dropped = new ArrayList<>();

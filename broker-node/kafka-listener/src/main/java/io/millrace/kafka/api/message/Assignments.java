@@ -19,7 +19,7 @@ public final class Assignments {
             throws RefusalException {
         for (List<Integer> brokers : partitions) {
             if (brokers.isEmpty()) {
-                throw invalid("A partition is assigned to no broker.");
+                throw invalid("A partition has an empty replica assignment.");
             }
             Set<Integer> seen = new HashSet<>();
             for (int id : brokers) {
@@ -32,8 +32,8 @@ public final class Assignments {
                 }
             }
             if (brokers.size() != replication) {
-                throw invalid("A partition is assigned to " + brokers.size() + " broker(s), and the others have "
-                        + replication + " replica(s).");
+                throw invalid("A partition is assigned to " + brokers.size()
+                        + " broker(s), but the other partitions have " + replication + " replica(s).");
             }
         }
     }

@@ -41,7 +41,7 @@ public interface TopicBatch<I, C, R> {
             refusals.add(
                     distinct.isRepeated(item)
                             ? Optional.of(new RefusalException(
-                                    KafkaError.INVALID_REQUEST, "The request names it more than once."))
+                                    KafkaError.INVALID_REQUEST, "The resource appears more than once in the request."))
                             : add(item, commands));
         }
         Iterator<ItemResult<Topic>> results = execute(commands).iterator();

@@ -80,17 +80,17 @@ final class Acls {
                 .filter(each -> each.getValue() == pattern.resourceType())
                 .map(Map.Entry::getKey)
                 .findAny()
-                .orElseThrow(
-                        () -> new IllegalArgumentException("There are no rules for " + pattern.resourceType() + "."));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "ACLs are not supported for the resource type " + pattern.resourceType() + "."));
         boolean isPrefixed = pattern.patternType() == PatternType.PREFIXED;
         if (!isPrefixed && pattern.patternType() != PatternType.LITERAL) {
-            throw new IllegalArgumentException("The pattern type is LITERAL or PREFIXED.");
+            throw new IllegalArgumentException("The pattern type must be LITERAL or PREFIXED.");
         }
         if (kind == Resource.Kind.CLUSTER && !pattern.name().equals(CLUSTER)) {
-            throw new IllegalArgumentException("The name of the cluster is " + CLUSTER + ".");
+            throw new IllegalArgumentException("The name of the cluster resource must be " + CLUSTER + ".");
         }
         if (kind == Resource.Kind.CLUSTER && !namespace.isDefault()) {
-            throw new IllegalArgumentException("Only users of the default namespace manage the ACLs of the cluster.");
+            throw new IllegalArgumentException("Only users in the default namespace can manage cluster ACLs.");
         }
         boolean isAll = !isPrefixed && pattern.name().equals(Rule.ANY);
         Rule rule = new Rule(
@@ -113,7 +113,7 @@ final class Acls {
         return switch (type) {
             case ALLOW -> Rule.Effect.ALLOW;
             case DENY -> Rule.Effect.DENY;
-            default -> throw new IllegalArgumentException("The permission type is ALLOW or DENY.");
+            default -> throw new IllegalArgumentException("The permission type must be ALLOW or DENY.");
         };
     }
 
@@ -121,7 +121,8 @@ final class Acls {
         return switch (operation) {
             case ALL, READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS ->
                 Operation.valueOf(operation.name());
-            default -> throw new IllegalArgumentException("There are no rules for the operation " + operation + ".");
+            default ->
+                throw new IllegalArgumentException("ACLs are not supported for the operation " + operation + ".");
         };
     }
 }

@@ -58,20 +58,22 @@ record AlterScramCredentials(KafkaCore core) implements Api.Handler<AlterUserScr
                 changes.computeIfAbsent(name, any -> new LinkedHashMap<>());
         ScramVerifier.Mechanism mechanism = DescribeScramCredentials.mechanism(code);
         if (mechanism == null) {
-            refusals.put(name, new Refusal(KafkaError.UNSUPPORTED_SASL_MECHANISM, "There is no such mechanism."));
+            refusals.put(name, new Refusal(KafkaError.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism."));
         } else if (ofUser.containsKey(mechanism)) {
-            refusals.put(name, new Refusal(KafkaError.DUPLICATE_RESOURCE, "The request changes a password twice."));
+            refusals.put(
+                    name, new Refusal(KafkaError.DUPLICATE_RESOURCE, "The request alters the same credential twice."));
         } else if (set != null
                 && (set.iterations() < ScramVerifier.MIN_ROUNDS || set.iterations() > ScramVerifier.MAX_ROUNDS)) {
             refusals.put(
                     name,
                     new Refusal(
                             KafkaError.UNACCEPTABLE_CREDENTIAL,
-                            "A password has " + ScramVerifier.MIN_ROUNDS + " to " + ScramVerifier.MAX_ROUNDS
-                                    + " iterations."));
+                            "The number of iterations must be between " + ScramVerifier.MIN_ROUNDS + " and "
+                                    + ScramVerifier.MAX_ROUNDS + "."));
         } else if (set != null && !ScramProof.isSalted(mechanism, set.saltedPassword(), set.salt())) {
             refusals.put(
-                    name, new Refusal(KafkaError.UNACCEPTABLE_CREDENTIAL, "The salted password has a wrong length."));
+                    name,
+                    new Refusal(KafkaError.UNACCEPTABLE_CREDENTIAL, "The salted password has an invalid length."));
         } else {
             ofUser.put(
                     mechanism,
@@ -95,7 +97,7 @@ record AlterScramCredentials(KafkaCore core) implements Api.Handler<AlterUserScr
             }
             return users.change(call.caller(), name, wanted)
                     ? null
-                    : new Refusal(KafkaError.RESOURCE_NOT_FOUND, "The user has no such password.");
+                    : new Refusal(KafkaError.RESOURCE_NOT_FOUND, "The user has no credential for this mechanism.");
         } catch (FaultException e) {
             return new Refusal(
                     AccessFaults.code(e.fault(), core.core().clientLogins()),

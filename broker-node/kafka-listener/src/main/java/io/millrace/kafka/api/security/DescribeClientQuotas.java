@@ -21,7 +21,7 @@ record DescribeClientQuotas() implements Api.Handler<DescribeClientQuotasRequest
                         ? new DescribeClientQuotasResponseData().setEntries(List.of())
                         : new DescribeClientQuotasResponseData()
                                 .setErrorCode(KafkaError.CLUSTER_AUTHORIZATION_FAILED)
-                                .setErrorMessage("The user lacks the right to read the cluster's settings.")
+                                .setErrorMessage("The user is not authorized to describe the cluster's configs.")
                                 .setEntries(null));
     }
 }

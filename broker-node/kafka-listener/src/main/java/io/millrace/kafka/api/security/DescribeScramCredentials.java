@@ -65,10 +65,14 @@ record DescribeScramCredentials(KafkaCore core) implements Api.Handler<DescribeU
                 .map(name -> {
                     User user = users.get(name.name());
                     if (!seen.add(name.name())) {
-                        return failed(name, KafkaError.DUPLICATE_RESOURCE, "The request names the user twice.");
+                        return failed(
+                                name, KafkaError.DUPLICATE_RESOURCE, "The user appears more than once in the request.");
                     }
                     return user == null
-                            ? failed(name, KafkaError.RESOURCE_NOT_FOUND, "There is no such user with a password.")
+                            ? failed(
+                                    name,
+                                    KafkaError.RESOURCE_NOT_FOUND,
+                                    "The user does not exist or has no SCRAM credentials.")
                             : described(user);
                 })
                 .toList();

@@ -18,7 +18,7 @@ record SaslAuthenticate() implements Api.Handler<SaslAuthenticateRequestData> {
                 .thenApply(answer -> answer == null
                         ? new SaslAuthenticateResponseData()
                                 .setErrorCode(KafkaError.SASL_AUTHENTICATION_FAILED)
-                                .setErrorMessage("The login was refused: name, password or token is wrong.")
+                                .setErrorMessage("Authentication failed: invalid user name, password or token.")
                         : new SaslAuthenticateResponseData()
                                 .setAuthBytes(answer)
                                 .setSessionLifetimeMs(
