@@ -57,7 +57,7 @@ public final class Console implements Consumer<HttpCall> {
     private final JsonCalls calls;
     private final BrokerChannels brokers;
     private final Executor executor;
-    private final Sessions sessions;
+    private final ConsoleSessions sessions;
     private final JsonRequests requests;
     private final JsonCall.Shared shared;
     private final String consoleKey;
@@ -70,7 +70,7 @@ public final class Console implements Consumer<HttpCall> {
      */
     public Console(PublicMethods api, BrokerChannels brokers, List<String> hosts, Executor executor) {
         this.calls = new JsonCalls(api.all());
-        this.sessions = new Sessions(api.logins(), new SecureRandom());
+        this.sessions = new ConsoleSessions(api.logins(), new SecureRandom());
         this.brokers = brokers;
         this.executor = executor;
         Executor bulk = new FairExecutor(executor, BULK_THREADS).newQueue();

@@ -69,7 +69,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
     private volatile boolean isBegun;
 
     /** @param bulk prints large responses */
-    record Shared(Admission admission, Sessions sessions, Executor executor, Executor bulk) {}
+    record Shared(Admission admission, ConsoleSessions sessions, Executor executor, Executor bulk) {}
 
     JsonCall(HttpCall exchange, JsonCalls.Method method, Caller caller, Channel broker, Shared shared) {
         this.exchange = exchange;

@@ -119,8 +119,8 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                                     + request.getWhereCount() + ".")
                     .asException();
         }
-        List<HeaderMatch> matches = request.getWhereList().stream()
-                .map(filter -> new HeaderMatch(filter.getKey(), ImmutableSet.copyOf(filter.getValuesList())))
+        List<SubscriptionFilter> matches = request.getWhereList().stream()
+                .map(filter -> new SubscriptionFilter(filter.getKey(), ImmutableSet.copyOf(filter.getValuesList())))
                 .toList();
         if (request.getLimit() < 0) {
             throw Errors.invalid(

@@ -37,7 +37,7 @@ final class RecordMessages {
     private static final int FREE_DECODER_BYTES = 4 << 20;
 
     private final String topic;
-    private final List<HeaderMatch> matches;
+    private final List<SubscriptionFilter> matches;
     private final boolean hasValues;
     private long left;
     private final BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
@@ -58,7 +58,7 @@ final class RecordMessages {
      * @param hasValues whether values are sent
      * @param limit maximum number of records
      */
-    RecordMessages(String topic, List<HeaderMatch> matches, boolean hasValues, long limit) {
+    RecordMessages(String topic, List<SubscriptionFilter> matches, boolean hasValues, long limit) {
         this.topic = topic;
         this.matches = List.copyOf(matches);
         this.hasValues = hasValues;

@@ -217,7 +217,7 @@ final class FetchSubscriptionTest {
     void sendsWhatPassesTheFilterAndCountsTheRest() {
         RecordMessages even = new RecordMessages(
                 "t",
-                List.of(new HeaderMatch(
+                List.of(new SubscriptionFilter(
                         "even", Set.of(ByteString.copyFromUtf8("perhaps"), ByteString.copyFromUtf8("true")))),
                 false,
                 Long.MAX_VALUE);
@@ -242,9 +242,9 @@ final class FetchSubscriptionTest {
                                 .setPosition(6)
                                 .setLeaderEpoch(3))
                         .build());
-        assertThat(new HeaderMatch("odd", Set.of()).passes(List.of(new RecordHeader("even", null))))
+        assertThat(new SubscriptionFilter("odd", Set.of()).passes(List.of(new RecordHeader("even", null))))
                 .isFalse();
-        assertThat(new HeaderMatch("even", Set.of()).passes(List.of(new RecordHeader("even", null))))
+        assertThat(new SubscriptionFilter("even", Set.of()).passes(List.of(new RecordHeader("even", null))))
                 .isTrue();
     }
 

@@ -12,8 +12,8 @@ import java.util.Set;
  *
  * @param values accepted values of the header; empty: any value
  */
-record HeaderMatch(String key, Set<ByteString> values) {
-    HeaderMatch {
+record SubscriptionFilter(String key, Set<ByteString> values) {
+    SubscriptionFilter {
         values = ImmutableSet.copyOf(values);
     }
 

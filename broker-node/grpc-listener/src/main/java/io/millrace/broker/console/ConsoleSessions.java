@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * The logins of browsers. A cookie has the user's token, encrypted with a key that only this process has. Browsers send a
  * cookie to all ports of a host: no other port accepts this one. Thread safe.
  */
-final class Sessions {
+final class ConsoleSessions {
     private static final String CIPHER = "AES/GCM/NoPadding";
     private static final int KEY_BYTES = 32;
     private static final int NONCE_BYTES = 12;
@@ -35,7 +35,7 @@ final class Sessions {
     private final SecureRandom random;
     private final SecretKey key;
 
-    Sessions(Logins logins, SecureRandom random) {
+    ConsoleSessions(Logins logins, SecureRandom random) {
         this.logins = logins;
         this.random = random;
         byte[] bytes = new byte[KEY_BYTES];
