@@ -3,20 +3,20 @@ package io.millrace.kafka;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.Setting;
 import io.millrace.broker.config.Settings;
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
 import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
-import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.group.GroupApis;
 import io.millrace.kafka.api.security.SecurityApis;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.ClassicGroup;
 import io.millrace.kafka.metrics.ApiTimes;
 import io.millrace.kafka.metrics.Rebalances;
@@ -100,9 +100,10 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         ExecutorService groupCalls = blockingPool("kafka-group-calls", GROUP_CALLS);
         Rebalances rebalances = new Rebalances();
         rebalances.publish(around.metrics());
-        Coordinator groups = new Coordinator(
+        KafkaGroupCoordinator groups = new KafkaGroupCoordinator(
                 core.groups().classic(),
                 new CoordinatorThread(groupThread, Time.system(), around.nanos()),
+                core.localShards(),
                 groupCalls,
                 new ClassicGroup.Limits(
                         kafka.groups().maxMembers(),
@@ -193,7 +194,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         return config.kafka().port().hostOr(config.listen().host());
     }
 
-    private static Apis apis(KafkaCore core, Coordinator groups) {
+    private static Apis apis(KafkaCore core, KafkaGroupCoordinator groups) {
         return new Apis(
                 core,
                 Stream.of(GroupApis.all(core, groups), SecurityApis.all(core))

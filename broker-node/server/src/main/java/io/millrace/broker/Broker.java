@@ -48,7 +48,7 @@ public final class Broker implements RunningBroker {
         StorageMaintenance.start(host, role);
         CoreParts core = CoreParts.build(host, role);
         ClusterRole.Active active = role.activate(core);
-        core.core().queues().dispatch().changed(); // leaders may have been elected before the queues existed
+        core.core().localShards().changed(); // the activation has found the leaders at other brokers
         listeners = Listeners.open(host, role, core, active);
         active.register(listeners.entry(), refusal::complete);
         BackgroundWork.start(host, role.own(), core);

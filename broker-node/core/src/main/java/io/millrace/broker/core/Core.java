@@ -2,6 +2,7 @@ package io.millrace.broker.core;
 
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.clean.Erasures;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.group.GroupCore;
 import io.millrace.broker.login.ClientLogins;
@@ -22,6 +23,7 @@ import io.millrace.broker.verify.Verification;
 public record Core(
         MetadataShard metadata,
         Partitions partitions,
+        LocalShards localShards,
         NamespaceAdmin namespaces,
         Topics topics,
         ProducerIds producerIds,

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
@@ -15,7 +16,6 @@ import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.replication.Leadership;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
@@ -58,16 +58,14 @@ public record ClassicGroups(
      *
      * @param members as stored; their generation is not below any owner epoch of the group's positions
      */
-    public record Opened(Shard home, long term, UUID id, QualifiedName name, MembersRow.Stored members) {
-        /** Whether this broker still leads the home shard in the same term. */
-        public boolean isLed() {
-            Leadership now = home.leadership();
-            return now.leading() && now.term() == term;
+    public record Opened(LeaderTerm term, UUID id, QualifiedName name, MembersRow.Stored members) {
+        public Shard home() {
+            return term.shard();
         }
 
         /** Whether the group was not deleted, and had no native members since. */
         public boolean isCurrent() {
-            Group now = home.groups().get(name.key());
+            Group now = home().groups().get(name.key());
             return now != null
                     && now.id().equals(id)
                     && now.state() == Group.State.LIVE
@@ -75,7 +73,7 @@ public record ClassicGroups(
         }
 
         private boolean isDeleted() {
-            Group now = home.groups().get(name.key());
+            Group now = home().groups().get(name.key());
             return now == null || !now.id().equals(id) || now.state() == Group.State.DELETING;
         }
     }
@@ -105,7 +103,7 @@ public record ClassicGroups(
      */
     public @Nullable Opened open(QualifiedName name, boolean create, long deadlineNanos) {
         Shard home = partitions.shard(partitions.home(name));
-        long term = home.leadership().term();
+        LeaderTerm term = new LeaderTerm(home, home.leadership().term());
         Group group = home.groups().get(name.key());
         if (group == null) {
             if (!create) {
@@ -130,8 +128,7 @@ public record ClassicGroups(
         if (members == null && !create) {
             return null;
         }
-        return new Opened(
-                home, term, group.id(), name, members == null ? convert(home, group, deadlineNanos) : members);
+        return new Opened(term, group.id(), name, members == null ? convert(home, group, deadlineNanos) : members);
     }
 
     /** Returns whether a group exists and is a classic one. Faults: those of its home shard. */
@@ -175,22 +172,8 @@ public record ClassicGroups(
                 .orElse(0);
     }
 
-    /** Returns the Raft terms of the shards that this broker leads, by shard. */
-    public Map<Integer, Long> ledTerms() {
-        Map<Integer, Long> terms = new HashMap<>();
-        for (int id : groups.dataShards()) {
-            Shard home = partitions.replica(id);
-            Leadership leadership = home == null ? null : home.leadership();
-            if (leadership != null && leadership.leading()) {
-                terms.put(id, leadership.term());
-            }
-        }
-        return terms;
-    }
-
     /** Returns the names of the groups with members in a shard that this broker leads. */
-    public List<QualifiedName> withMembers(int shard) {
-        Shard home = partitions.shard(shard);
+    public List<QualifiedName> withMembers(Shard home) {
         List<QualifiedName> names = new ArrayList<>();
         for (Group group : home.groups().all()) {
             MembersRow.Stored members = group.kind() == Group.Kind.CLASSIC && group.state() == Group.State.LIVE
@@ -225,7 +208,7 @@ public record ClassicGroups(
                 }
             }
         }
-        if (!group.isLed()) {
+        if (!group.term().isCurrent()) {
             // The next coordinator may have found no positions, and may have deleted the group as unused.
             throw Fault.unknown(
                             ErrorCode.NOT_LEADER,

@@ -125,7 +125,7 @@ public record GroupAdmin(
                 .filter(one -> one.fault() == null)
                 .map(one -> new Held(one.partition(), one.ownerEpoch()))
                 .toList();
-        coordinator.tell(known.id(), new GroupEvent.Reset(taken));
+        coordinator.publish(known.id(), new GroupEvent.Reset(taken));
         taken.stream().mapToLong(Held::epoch).max().ifPresent(epoch -> classic.fence(known.name(), epoch));
         return results;
     }
@@ -188,7 +188,7 @@ public record GroupAdmin(
         for (int from = 0; from < selected.size(); from += PARTITIONS_AT_ONCE) {
             List<PartitionId> some = selected.subList(from, Math.min(selected.size(), from + PARTITIONS_AT_ONCE));
             change(known, new ShardCommand.PausePartitions(known.id(), some, paused), deadlineNanos);
-            coordinator.tell(known.id(), new GroupEvent.Paused(Set.copyOf(some), paused));
+            coordinator.publish(known.id(), new GroupEvent.Paused(Set.copyOf(some), paused));
         }
         return GroupInspector.paused(known).size();
     }

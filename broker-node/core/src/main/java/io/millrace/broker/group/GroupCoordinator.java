@@ -3,6 +3,11 @@ package io.millrace.broker.group;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.coordinator.Coordinator;
+import io.millrace.broker.coordinator.CoordinatorRuntime;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LeaderTerm;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.group.state.GroupEvent;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.Held;
@@ -19,7 +24,6 @@ import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.replication.Leadership;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
@@ -32,7 +36,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -58,11 +61,11 @@ public final class GroupCoordinator {
     private final ClassicLink classic;
     private final GroupMemory memory;
     private final CoordinatorThread thread;
+    private final CoordinatorRuntime runtime;
     private final long sessionNanos;
     private final RandomGenerator random;
     private final LongSupplier nanos;
     private final AtomicLong streams = new AtomicLong();
-    private final AtomicBoolean isRefreshing = new AtomicBoolean();
 
     /** The live groups by id; used on the coordinator's thread only. */
     private final Map<UUID, LiveGroup> live = new HashMap<>();
@@ -77,6 +80,7 @@ public final class GroupCoordinator {
             ClassicLink classic,
             GroupMemory memory,
             CoordinatorThread thread,
+            LocalShards shards,
             long sessionNanos,
             RandomGenerator random) {
         this.partitions = partitions;
@@ -87,7 +91,12 @@ public final class GroupCoordinator {
         this.thread = thread;
         this.sessionNanos = sessionNanos;
         this.random = random;
-        this.nanos = thread.machine();
+        this.nanos = thread::machineNanos;
+        this.runtime = new CoordinatorRuntime("consumer groups", thread, shards, new Callbacks());
+    }
+
+    void start() {
+        runtime.start();
     }
 
     /**
@@ -104,33 +113,24 @@ public final class GroupCoordinator {
         }
 
         public void pinged(long number, List<GroupEvent.InProgress> inHand) {
-            say(new GroupEvent.Pinged(stream, number, inHand));
+            send(new GroupEvent.Pinged(stream, number, inHand));
         }
 
         public void released(List<Held> released, List<Held> fenced) {
-            say(new GroupEvent.Released(stream, released, fenced));
+            send(new GroupEvent.Released(stream, released, fenced));
         }
 
         public void left() {
-            say(new GroupEvent.Left(stream));
+            send(new GroupEvent.Left(stream));
         }
 
         /** Handles the end of the stream without a Leave. */
         public void broken() {
-            withLive(found -> found.broken(stream));
+            withLive(group, found -> found.broken(stream));
         }
 
-        private void say(GroupEvent event) {
-            withLive(found -> found.said(stream, event));
-        }
-
-        private void withLive(Consumer<LiveGroup> task) {
-            thread.run(() -> {
-                LiveGroup found = live.get(group);
-                if (found != null) {
-                    task.accept(found);
-                }
-            });
+        private void send(GroupEvent event) {
+            withLive(group, found -> found.received(stream, event));
         }
     }
 
@@ -242,104 +242,79 @@ public final class GroupCoordinator {
         }
     }
 
-    /** Returns the live group, creating it if needed; null: this broker does not lead the home shard any more. */
+    /** Returns the live group, creating it if needed; null: this broker no longer leads the home shard. */
     private @Nullable LiveGroup live(Shard home, Group group) {
-        Leadership now = home.leadership();
-        LiveGroup found = live.get(group.id());
-        if (found != null && (found.home != home || found.term != now.term() || !now.leading())) {
-            live.remove(group.id());
-            found.moved();
-            found = null;
-        }
-        if (found == null && now.leading()) {
-            found = new LiveGroup(
-                    group, home, now.term(), sessionNanos, thread, partitions, positions, memory.open(), this::retire);
-            live.put(group.id(), found);
-        }
-        return found;
+        LeaderTerm term = runtime.term(home);
+        return term == null ? null : live(term, group);
     }
 
-    private void retire(LiveGroup idle) {
-        live.remove(idle.group.id(), idle);
-        idle.moved();
+    private LiveGroup live(LeaderTerm term, Group group) {
+        return live.computeIfAbsent(
+                group.id(),
+                id -> new LiveGroup(
+                        group, term, sessionNanos, thread, partitions, positions, memory.open(), this::retire));
     }
 
-    /** Handles a change of a shard's leader, to or from this broker. Must not block: any thread. */
-    public void leadershipChanged(int shard) {
-        thread.run(() -> {
-            Shard home = partitions.replica(shard);
-            for (LiveGroup one : List.copyOf(live.values())) {
-                if (one.home.id() == shard && home != null) {
-                    var unused = live(home, one.group);
-                } else if (one.home.id() == shard) {
-                    live.remove(one.group.id());
-                    one.moved();
-                }
-            }
-            if (home != null && home.leadership().leading()) {
-                takeOver(home);
-            }
-        });
+    private void retire(LiveGroup group) {
+        live.remove(group.group.id(), group);
+        group.moved();
     }
 
-    /**
-     * Activates the groups that have owners from the previous coordinator. These owners have to reconnect, or their
-     * sessions expire.
-     */
-    private void takeOver(Shard home) {
-        try {
+    private final class Callbacks implements Coordinator {
+        /** Activates the groups that have owners. These owners have to reconnect, or their sessions expire. */
+        @Override
+        public CompletableFuture<?> load(LeaderTerm term) {
+            Shard home = term.shard();
             for (Group group : home.groups().all()) {
                 if (group.state() == Group.State.LIVE
                         && home.groups().owners(group.id()).stream().anyMatch(one -> one.owner() != null)) {
-                    var unused = live(home, group);
+                    var unused = live(term, group);
                 }
             }
-        } catch (FaultException e) {
-            LOG.warn("Groups of shard {} are not taken over: {}", home.id(), e.getMessage());
+            return CompletableFuture.completedFuture(null);
         }
-    }
 
-    /** Handles the creation or deletion of topics. Must not block: any thread. */
-    public void metadataChanged() {
-        if (isRefreshing.compareAndSet(false, true)) {
-            thread.run(() -> {
-                isRefreshing.set(false);
-                live.values().forEach(LiveGroup::refresh);
-            });
+        @Override
+        public void unload(LeaderTerm term) {
+            live.values().stream()
+                    .filter(group -> group.term.equals(term))
+                    .toList()
+                    .forEach(GroupCoordinator.this::retire);
+        }
+
+        @Override
+        public void refresh() {
+            live.values().forEach(LiveGroup::refresh);
         }
     }
 
     /** Returns the coordinator's view of a group; null: it has no members. */
     CompletableFuture<@Nullable GroupView> view(UUID group) {
-        CompletableFuture<@Nullable GroupView> answer = new CompletableFuture<>();
-        thread.run(() -> {
+        return thread.call(() -> {
             LiveGroup found = live.get(group);
-            answer.complete(found == null ? null : found.view());
+            return CompletableFuture.<@Nullable GroupView>completedFuture(found == null ? null : found.view());
         });
-        return answer;
     }
 
     /** Notifies a live group of an event that was committed or done elsewhere. */
-    void tell(UUID group, GroupEvent event) {
+    void publish(UUID group, GroupEvent event) {
+        withLive(group, found -> found.on(event));
+    }
+
+    private void withLive(UUID group, Consumer<LiveGroup> task) {
         thread.run(() -> {
             LiveGroup found = live.get(group);
             if (found != null) {
-                found.on(event);
+                task.accept(found);
             }
         });
     }
 
     /** Removes all members. The future completes when no position is being created for the group any more. */
     CompletableFuture<Void> delete(UUID group) {
-        CompletableFuture<Void> answer = new CompletableFuture<>();
-        thread.run(() -> {
+        return thread.call(() -> {
             LiveGroup found = live.remove(group);
-            if (found == null) {
-                answer.complete(null);
-            } else {
-                var unused = found.deleted().thenRun(() -> answer.complete(null));
-            }
+            return found == null ? CompletableFuture.<Void>completedFuture(null) : found.deleted();
         });
-        return answer;
     }
 }

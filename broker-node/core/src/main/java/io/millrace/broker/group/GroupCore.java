@@ -1,5 +1,7 @@
 package io.millrace.broker.group;
 
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -7,7 +9,6 @@ import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -31,7 +32,7 @@ public record GroupCore(
     public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * @param thread executor of the states of all groups. It has one thread, runs by {@code time}, and never blocks
+     * @param thread owns the states of all groups, and runs by {@code time}
      * @param blocking runs calls to other shards
      * @param bytesInFlight the value of {@code limits.bytes-in-flight}
      */
@@ -40,7 +41,8 @@ public record GroupCore(
             Groups groups,
             Fetches fetches,
             ShardCommands commands,
-            ScheduledExecutorService thread,
+            CoordinatorThread thread,
+            LocalShards shards,
             Executor blocking,
             long bytesInFlight,
             Time time,
@@ -51,14 +53,8 @@ public record GroupCore(
         ClassicLink link = new ClassicLink(nanos);
         GroupMemory memory = new GroupMemory(bytesInFlight, nanos);
         GroupCoordinator coordinator = new GroupCoordinator(
-                partitions,
-                commands,
-                positions,
-                link,
-                memory,
-                new CoordinatorThread(thread, time, nanos),
-                SESSION_TIMEOUT.toNanos(),
-                random);
+                partitions, commands, positions, link, memory, thread, shards, SESSION_TIMEOUT.toNanos(), random);
+        coordinator.start();
         HomeGroups home = new HomeGroups(partitions);
         GroupInspector look = new GroupInspector(
                 partitions, home, commands, positions, coordinator, link, new Semaphore(1, true), time, nanos);

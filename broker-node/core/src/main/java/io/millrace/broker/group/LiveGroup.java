@@ -1,5 +1,8 @@
 package io.millrace.broker.group;
 
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread.Timer;
+import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.group.state.GroupAction;
 import io.millrace.broker.group.state.GroupEvent;
 import io.millrace.broker.group.state.GroupState;
@@ -26,7 +29,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -41,21 +43,24 @@ import org.slf4j.LoggerFactory;
 final class LiveGroup {
     private static final Logger LOG = LoggerFactory.getLogger(LiveGroup.class);
     private static final long PROPOSAL_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long LOOK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long RIGHTS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Maximum age of the measured lag when partitions are assigned by lag. */
     private static final long MEASURE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     final Group group;
-    final Shard home;
-    final long term;
+    final LeaderTerm term;
+    private final Shard home;
     private final CoordinatorThread thread;
     private final Partitions partitions;
     private final GroupPositions positions;
     private final GroupMemory.Account memory;
     private final Consumer<LiveGroup> onIdle;
     private final GroupState state;
+    private final Timer tick;
+    private final Timer rightsCheck;
+    private final Timer nextRefresh;
     private final Map<Long, MemberListener> lines = new HashMap<>();
 
     /** Partitions on which the group is known to have a position. */
@@ -65,16 +70,13 @@ final class LiveGroup {
     private @Nullable CompletableFuture<Void> opening;
 
     private boolean isMeasuring;
-    private boolean isCheckingRights;
-    private boolean isLookingAgain;
-    private @Nullable ScheduledFuture<?> tick;
+
     private boolean isOver;
 
     /** @param onIdle called when nothing is left to coordinate */
     LiveGroup(
             Group group,
-            Shard home,
-            long term,
+            LeaderTerm term,
             long sessionNanos,
             CoordinatorThread thread,
             Partitions partitions,
@@ -82,13 +84,16 @@ final class LiveGroup {
             GroupMemory.Account memory,
             Consumer<LiveGroup> onIdle) {
         this.group = group;
-        this.home = home;
+        this.home = term.shard();
         this.term = term;
         this.thread = thread;
         this.partitions = partitions;
         this.positions = positions;
         this.memory = memory;
         this.onIdle = onIdle;
+        this.tick = thread.timer(() -> on(new GroupEvent.Tick()));
+        this.rightsCheck = thread.timer(this::checkRights);
+        this.nextRefresh = thread.timer(this::refresh);
         List<Ownership> owners = home.groups().owners(group.id());
         owners.stream().filter(one -> one.epoch() > 0).map(Ownership::partition).forEach(opened::add);
         this.state = new GroupState(owners, home.groups().instances(group.id()), sessionNanos, thread.nanos());
@@ -108,7 +113,7 @@ final class LiveGroup {
 
     void joined(long stream, MemberListener line, GroupEvent.Joined event) {
         lines.put(stream, line);
-        checkRightsLater();
+        rightsCheck.schedule(RIGHTS_NANOS);
         on(event);
         refresh();
         if (!isMeasuring) {
@@ -117,12 +122,12 @@ final class LiveGroup {
     }
 
     /** Handles an event of a member; ignored if its stream has ended. */
-    void said(long stream, GroupEvent event) {
+    void received(long stream, GroupEvent event) {
         MemberListener line = lines.get(stream);
         if (line != null) {
             on(event);
             line.next();
-            tellIdle();
+            reportIfIdle();
         }
     }
 
@@ -131,20 +136,13 @@ final class LiveGroup {
         if (line != null) {
             // A revoked member does not come back: its partitions need not wait for it.
             on(line.isAllowed() ? new GroupEvent.Broken(stream) : new GroupEvent.Left(stream));
-            tellIdle();
-        }
-    }
-
-    private void checkRightsLater() {
-        if (!isCheckingRights) {
-            isCheckingRights = true;
-            var unused = thread.after(RIGHTS_NANOS, this::checkRights);
+            reportIfIdle();
         }
     }
 
     /** Removes the members whose users may not read in the group any more. */
     private void checkRights() {
-        isCheckingRights = false;
+
         Map.copyOf(lines).forEach((stream, line) -> {
             if (!line.isAllowed()) {
                 LOG.info("A member leaves group {}: its user may not read in it any more", qualifiedName());
@@ -152,12 +150,12 @@ final class LiveGroup {
             }
         });
         if (!isOver && !lines.isEmpty()) {
-            checkRightsLater();
+            rightsCheck.schedule(RIGHTS_NANOS);
         }
-        tellIdle();
+        reportIfIdle();
     }
 
-    private void tellIdle() {
+    private void reportIfIdle() {
         if (!isOver && opening == null && state.isIdle()) {
             onIdle.accept(this);
         }
@@ -184,7 +182,7 @@ final class LiveGroup {
                 line.end();
             }
         } else if (action instanceof GroupAction.WakeAt wake) {
-            wakeAt(wake.nanos());
+            tick.reschedule(wake.nanos() - thread.nanos());
         } else if (action instanceof GroupAction.Propose proposal) {
             propose(proposal);
         } else if (action instanceof GroupAction.NoteInstance note) {
@@ -200,25 +198,18 @@ final class LiveGroup {
         }
     }
 
-    private void wakeAt(long nanos) {
-        ScheduledFuture<?> before = tick;
-        if (before != null) {
-            before.cancel(false);
-        }
-        tick = thread.after(nanos - thread.nanos(), () -> on(new GroupEvent.Tick()));
-    }
-
     private void propose(GroupAction.Propose proposal) {
-        var unused = home.execute(
+        thread.whenComplete(
+                home.execute(
                         new ShardCommand.SetOwners(group.id(), proposal.owners(), proposal.gone()),
-                        thread.deadline(PROPOSAL_NANOS))
-                .whenComplete((result, failure) -> thread.run(() -> decided(proposal.proposal(), result, failure)));
+                        thread.deadline(PROPOSAL_NANOS)),
+                (result, failure) -> decided(proposal.proposal(), result, failure));
     }
 
     private void decided(long proposal, @Nullable CommandOutcome<?> result, @Nullable Throwable failure) {
         if (result != null && result.result() instanceof ShardCommand.OwnersSet set) {
             on(new GroupEvent.Decided(proposal, set.standing()));
-            tellIdle();
+            reportIfIdle();
             return;
         }
         // A group that is being deleted refuses; the deletion also ends this object.
@@ -308,7 +299,7 @@ final class LiveGroup {
             }
         }
         positions.lags(group.id(), shards, lags -> thread.run(() -> on(new GroupEvent.Measured(lags))));
-        var unused = thread.after(MEASURE_NANOS, this::measure);
+        thread.after(MEASURE_NANOS, this::measure);
     }
 
     /**
@@ -326,12 +317,8 @@ final class LiveGroup {
         if (isCurrent) {
             opened.removeIf(partition -> gone.contains(partition.topic()));
             on(new GroupEvent.Closed(gone));
-        } else if (!isLookingAgain) {
-            isLookingAgain = true;
-            var unused = thread.after(LOOK_AGAIN_NANOS, () -> {
-                isLookingAgain = false;
-                refresh();
-            });
+        } else {
+            nextRefresh.schedule(RETRY_NANOS);
         }
     }
 
@@ -393,7 +380,7 @@ final class LiveGroup {
                     qualifiedName(),
                     now.size(),
                     wanted);
-            var unused = thread.after(LOOK_AGAIN_NANOS, this::refresh);
+            nextRefresh.schedule(RETRY_NANOS);
         }
     }
 
@@ -421,8 +408,6 @@ final class LiveGroup {
     private void over() {
         isOver = true;
         memory.settle(0);
-        if (tick != null) {
-            tick.cancel(false);
-        }
+        tick.cancel();
     }
 }

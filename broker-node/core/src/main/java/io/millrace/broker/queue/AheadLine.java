@@ -1,6 +1,6 @@
 package io.millrace.broker.queue;
 
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.LeasesAhead;
@@ -59,7 +59,7 @@ final class AheadLine implements WorkerListener {
     private void setTimer() {
         if (ahead.isWaiting() && !isTimerSet) {
             isTimerSet = true;
-            var unused = thread.after(ahead.leftNanos(thread.nanos()), () -> {
+            thread.after(ahead.leftNanos(thread.nanos()), () -> {
                 isTimerSet = false;
                 releaseOverdue();
                 setTimer();

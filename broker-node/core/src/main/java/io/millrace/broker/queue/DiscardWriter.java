@@ -1,6 +1,6 @@
 package io.millrace.broker.queue;
 
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.state.Job;
 import io.millrace.replication.state.queue.QueueChange;
@@ -75,7 +75,7 @@ final class DiscardWriter {
                 },
                 fault -> {
                     isWriting = false;
-                    var unused = thread.after(PAUSE_NANOS, this::write);
+                    thread.after(PAUSE_NANOS, this::write);
                 });
     }
 

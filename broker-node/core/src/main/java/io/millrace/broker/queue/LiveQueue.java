@@ -1,6 +1,8 @@
 package io.millrace.broker.queue;
 
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread.Timer;
+import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -19,7 +21,6 @@ import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.replication.Leadership;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
@@ -46,7 +47,7 @@ final class LiveQueue {
     /** How long a worker keeps its leases after its stream broke. */
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** A turn takes time for each worker. With more workers than this, their calls share turns. */
     private static final int MANY_WORKERS = 64;
@@ -62,6 +63,7 @@ final class LiveQueue {
     private final Runnable onStall;
     private final Runnable onDeath;
     private final Consumer<LiveQueue> onIdle;
+    private final Timer nextCheck;
 
     private final Map<UUID, Worker> workers = new LinkedHashMap<>();
     private final List<Worker> inTurn = new ArrayList<>();
@@ -76,7 +78,7 @@ final class LiveQueue {
     private int turn;
     private int firstFeed;
     private List<Integer> leaders = List.of();
-    private boolean isLooking;
+
     private boolean isClosed;
 
     /**
@@ -105,6 +107,7 @@ final class LiveQueue {
         this.onStall = onStall;
         this.onDeath = onDeath;
         this.onIdle = onIdle;
+        this.nextCheck = thread.timer(this::check);
     }
 
     UUID id() {
@@ -176,7 +179,7 @@ final class LiveQueue {
             before.end(Fault.of(ErrorCode.CANCELLED, resource(), "The worker has come on another stream."));
         }
         follow();
-        look();
+        scheduleCheck();
         return worker;
     }
 
@@ -194,7 +197,7 @@ final class LiveQueue {
             }
             feeds.values().forEach(feed -> feed.workerLost(worker));
             turnFor(worker);
-            var unused = thread.after(GRACE_NANOS, () -> {
+            thread.after(GRACE_NANOS, () -> {
                 // The worker may have reconnected and be lost again: then its grace period began at that time.
                 if (!worker.isConnected() && worker.lostNanos() == lostNanos) {
                     remove(worker);
@@ -420,16 +423,15 @@ final class LiveQueue {
         boolean isMoved = false;
         for (int number = 0; number < known.partitions().size(); number++) {
             Place place = place(known, number);
-            Leadership leadership = place == null ? null : place.shard().leadership();
-            long term = leadership != null && leadership.leading() ? leadership.term() : -1;
+            LeaderTerm term = place == null ? null : LeaderTerm.of(place.shard());
             PartitionFeed feed = feeds.get(number);
-            if (feed != null && feed.term() != term) {
+            if (feed != null && !feed.term().equals(term)) {
                 feed.close();
                 feeds.remove(number);
                 feed = null;
                 isMoved = true;
             }
-            if (feed == null && term >= 0 && isTended()) {
+            if (feed == null && term != null && isTended()) {
                 PartitionFeed fresh = new PartitionFeed(this, Objects.requireNonNull(place), term, thread, loader);
                 feeds.put(number, fresh);
                 fresh.begin();
@@ -473,26 +475,22 @@ final class LiveQueue {
     /** Replaces a feed that closed itself because its state may be wrong. */
     void lost(PartitionFeed feed) {
         feeds.values().remove(feed);
-        var unused = thread.after(TimeUnit.MILLISECONDS.toNanos(200), this::follow);
+        thread.after(TimeUnit.MILLISECONDS.toNanos(200), this::follow);
     }
 
-    /**
-     * Schedules the check of all partitions, once a second while the queue is active: see {@link PartitionFeed#look}.
-     */
-    void look() {
-        if (!isLooking) {
-            isLooking = true;
-            var unused = thread.after(LOOK_NANOS, () -> {
-                isLooking = false;
-                if (isTended()) {
-                    follow();
-                    List.copyOf(feeds.values()).forEach(PartitionFeed::look);
-                    feeds.forEach(this::watch);
-                    look();
-                } else if (isIdle()) {
-                    onIdle.accept(this);
-                }
-            });
+    /** Schedules the check of all partitions, once a second while the queue is active: see {@link PartitionFeed#check}. */
+    void scheduleCheck() {
+        nextCheck.schedule(CHECK_NANOS);
+    }
+
+    private void check() {
+        if (isTended()) {
+            follow();
+            List.copyOf(feeds.values()).forEach(PartitionFeed::check);
+            feeds.forEach(this::watch);
+            scheduleCheck();
+        } else if (isIdle()) {
+            onIdle.accept(this);
         }
     }
 
@@ -508,7 +506,7 @@ final class LiveQueue {
 
     private void closeIdle() {
         if (isTended()) {
-            look(); // the check closes the feeds later
+            scheduleCheck(); // the check closes the feeds later
         } else {
             List.copyOf(feeds.entrySet()).forEach(one -> {
                 if (one.getValue().isIdle()) {

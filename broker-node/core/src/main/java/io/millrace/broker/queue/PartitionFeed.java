@@ -1,6 +1,7 @@
 package io.millrace.broker.queue;
 
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.source.DelayedRecords;
 import io.millrace.broker.queue.source.FeedLog;
@@ -31,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
@@ -61,7 +61,7 @@ public final class PartitionFeed {
 
     private final LiveQueue queue;
     private final Place place;
-    private final long term;
+    private final LeaderTerm term;
     private final boolean isStrict;
     private final CoordinatorThread thread;
     private final FeedLog log;
@@ -79,7 +79,7 @@ public final class PartitionFeed {
     private final DiscardWriter retiring;
     private final QueueLimitEnforcer limiting;
     private final RewindReader rewinding;
-    private final AtomicBoolean isTold = new AtomicBoolean();
+
     private final Watchdog watchdog = new Watchdog();
     private @Nullable PartitionWatch watch;
     private boolean isLive;
@@ -92,7 +92,7 @@ public final class PartitionFeed {
 
     private long wakeNanos = Leases.NEVER;
 
-    PartitionFeed(LiveQueue queue, Place place, long term, CoordinatorThread thread, RecordLoader loader) {
+    PartitionFeed(LiveQueue queue, Place place, LeaderTerm term, CoordinatorThread thread, RecordLoader loader) {
         this.queue = queue;
         this.place = place;
         this.term = term;
@@ -122,7 +122,7 @@ public final class PartitionFeed {
         this.rewinding = new RewindReader(queue, log, source, thread, this::waitAgain);
     }
 
-    long term() {
+    LeaderTerm term() {
         return term;
     }
 
@@ -156,26 +156,21 @@ public final class PartitionFeed {
         backlog.park(now.parked());
         now.returned().forEach(known::add);
         isLive = true;
-        watch = place.shard().watch(place.id(), this::told);
+        watch = place.shard().watch(place.id(), thread.coalesced(this::partitionMoved));
         queue.died(); // the leader before may have left some
         turn();
     }
 
-    /** Schedules a turn. Called on the apply thread, after each entry that moved the partition. */
-    private void told() {
-        if (isTold.compareAndSet(false, true)) {
-            thread.run(() -> {
-                isTold.set(false);
-                scan.moved();
-                turn();
-            });
-        }
+    /** Called after entries that moved the partition were applied. */
+    private void partitionMoved() {
+        scan.moved();
+        turn();
     }
 
     // ---- orders of operators
 
     /** Checks for new orders of operators: to deliver dead or done records again, or to purge waiting ones. */
-    void look() {
+    void check() {
         if (isLive && !log.isClosed()) {
             rows.look(this::ordered);
             // The scan may have paused for discards, and shard time may have made up for an outage.
@@ -295,7 +290,7 @@ public final class PartitionFeed {
                 Leases.sooner(backlog.nextDueNanos(), backlog.nextExpiryNanos()));
         if (next != Leases.NEVER && (wakeNanos == Leases.NEVER || next - wakeNanos < 0)) {
             wakeNanos = next;
-            var unused = thread.after(next - now, () -> {
+            thread.after(next - now, () -> {
                 if (wakeNanos == next) {
                     wakeNanos = Leases.NEVER;
                 }

@@ -4,7 +4,10 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable.Leader;
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.Coordinator;
+import io.millrace.broker.coordinator.CoordinatorRuntime;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.SelectedTopics;
@@ -24,7 +27,6 @@ import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,11 +34,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +49,7 @@ public final class QueueDispatch {
     private final Partitions partitions;
     private final CoordinatorThread thread;
     private final RecordLoader loader;
-    private final AtomicBoolean isFollowing = new AtomicBoolean();
+
     private final LongAdder stalls = new LongAdder();
     private volatile QueueListener listener = QueueListener.NONE;
 
@@ -66,20 +65,30 @@ public final class QueueDispatch {
     private TopicSet seen = TopicSet.EMPTY;
     private List<Leader> leaders = List.of();
 
-    /**
-     * @param executor has one thread, and runs by {@code time}
-     * @param loader runs reads of the log
-     */
-    public QueueDispatch(
-            Partitions partitions,
-            ScheduledExecutorService executor,
-            RecordLoader loader,
-            Time time,
-            LongSupplier nanos) {
+    private QueueDispatch(Partitions partitions, CoordinatorThread thread, RecordLoader loader) {
         this.partitions = partitions;
-        this.thread = new CoordinatorThread(executor, time, nanos);
+        this.thread = thread;
         this.loader = loader;
         this.cacheMemory = new CacheMemory(loader.admission());
+    }
+
+    /**
+     * Starts to dispatch. A queue spans shards, and its workers are notified of any new leader. So its partitions are
+     * loaded and unloaded in {@link Coordinator#refresh}.
+     *
+     * @param loader runs reads of the log
+     */
+    public static QueueDispatch start(
+            Partitions partitions, CoordinatorThread thread, LocalShards shards, RecordLoader loader) {
+        QueueDispatch dispatch = new QueueDispatch(partitions, thread, loader);
+        Coordinator callbacks = new Coordinator() {
+            @Override
+            public void refresh() {
+                dispatch.follow(partitions.image());
+            }
+        };
+        new CoordinatorRuntime("queues", thread, shards, callbacks).start();
+        return dispatch;
     }
 
     /** Sets the receiver of the queues' events. It is told of all active queues, whose messages may have died before. */
@@ -173,8 +182,7 @@ public final class QueueDispatch {
         caller.require(Operation.DESCRIBE, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
         QueueEntry entry = entry(topic, queue);
-        CompletableFuture<List<QueueReason.Standing>> answer = new CompletableFuture<>();
-        thread.run(() -> {
+        return thread.call(() -> {
             LiveQueue known = live.get(entry.id());
             int consumers = known == null ? 0 : known.consumers();
             List<QueueReason.Standing> all = new ArrayList<>();
@@ -185,9 +193,8 @@ public final class QueueDispatch {
                 }
                 all.add(standing.withConsumers(consumers));
             });
-            answer.complete(all);
+            return CompletableFuture.completedFuture(all);
         });
-        return answer;
     }
 
     private QueueReason unknown(Topic topic, QueueEntry entry, @Nullable LiveQueue known, int partition) {
@@ -233,16 +240,6 @@ public final class QueueDispatch {
                     .asException();
         }
         return entry;
-    }
-
-    /** Applies a change of leaders or metadata. Any thread; does not block. */
-    public void changed() {
-        if (isFollowing.compareAndSet(false, true)) {
-            thread.run(() -> {
-                isFollowing.set(false);
-                follow(partitions.image());
-            });
-        }
     }
 
     /** Starts the active queues of topics whose partitions were just created here. Does not block. */
@@ -304,7 +301,7 @@ public final class QueueDispatch {
             if (isLimited(entry)) {
                 LiveQueue queue = live.computeIfAbsent(entry.id(), any -> begin(topic, entry));
                 queue.follow();
-                queue.look();
+                queue.scheduleCheck();
             }
         }
     }

@@ -1,6 +1,6 @@
 package io.millrace.broker.queue;
 
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.FoundRecords;
@@ -92,7 +92,7 @@ final class RewindReader {
                     waiting.accept(redone.records());
                 },
                 fault -> {
-                    var unused = thread.after(PAUSE_NANOS, () -> {
+                    thread.after(PAUSE_NANOS, () -> {
                         isBusy = false;
                         waiting.accept(List.of());
                     });

@@ -1,6 +1,6 @@
 package io.millrace.broker.queue;
 
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
@@ -106,7 +106,7 @@ final class WorkerSession implements QueueDispatch.Session {
         run((joined, known) -> {
             joined.left(known, line);
             Consumer<LiveQueue> idle = onIdle; // the timer must not keep this session in memory
-            var unused = thread.after(LiveQueue.GRACE_NANOS + TimeUnit.SECONDS.toNanos(1), () -> {
+            thread.after(LiveQueue.GRACE_NANOS + TimeUnit.SECONDS.toNanos(1), () -> {
                 if (joined.isIdle()) {
                     idle.accept(joined);
                 }

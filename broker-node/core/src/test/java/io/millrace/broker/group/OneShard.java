@@ -1,5 +1,7 @@
 package io.millrace.broker.group;
 
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -65,15 +67,17 @@ final class OneShard implements AutoCloseable {
                 OneShard::image, id -> id == SHARD ? led : null, Routes.alone(1, id -> led.leadership()));
         commands = ShardCommands.alone(partitions, 100, System::nanoTime);
         Groups known = new Groups(partitions, commands, new Random(1));
+        Time time = Time.of(InstantSource.system(), nanos::get);
         groups = GroupCore.of(
                 partitions,
                 known,
                 new Fetches(partitions, known, System::nanoTime, thread, thread, Fetches.ReadListener.NONE),
                 commands,
-                thread,
+                new CoordinatorThread(thread, time, System::nanoTime),
+                new LocalShards(() -> List.of(led)),
                 Runnable::run,
                 0,
-                Time.of(InstantSource.system(), nanos::get),
+                time,
                 System::nanoTime,
                 new Random(2));
         execute(new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(PARTITION, 0, 0))));

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -97,6 +99,7 @@ final class QueueRig implements AutoCloseable {
     /** Has 4 MiB for reads, and 4 MiB for deliveries. */
     final Admission admission = new Admission(8 << 20, 8 << 20, Duration.ofSeconds(30));
 
+    final LocalShards shards;
     final QueueDispatch dispatch;
 
     QueueRig(Path directory, int partitions, QueueEntry.Settings settings) {
@@ -122,7 +125,12 @@ final class QueueRig implements AutoCloseable {
         write(new ShardCommand.OnQueue(TOPIC, ShardCommand.OnQueue.ALL, queue, new QueueChange.Attach(true)));
         ClusterImage image = image(partitions, settings);
         Partitions known = new Partitions(() -> image, id -> shard, Routes.alone(1, id -> shard.leadership()));
-        dispatch = new QueueDispatch(known, thread, new RecordLoader(admission, readers), Time.system(), this::nanos);
+        shards = new LocalShards(() -> List.of(shard));
+        dispatch = QueueDispatch.start(
+                known,
+                new CoordinatorThread(thread, Time.system(), this::nanos),
+                shards,
+                new RecordLoader(admission, readers));
     }
 
     private ClusterImage image(int partitions, QueueEntry.Settings settings) {
@@ -210,13 +218,13 @@ final class QueueRig implements AutoCloseable {
     /** This broker leads in the next term, as if another one had led in between. */
     void nextTerm() {
         log.bumpTerm();
-        dispatch.changed();
+        shards.changed();
     }
 
     /** Another broker leads, this one knows of none. */
     void resign() {
         log.loseLeadership();
-        dispatch.changed();
+        shards.changed();
     }
 
     /** Why nothing is delivered, by partition. */

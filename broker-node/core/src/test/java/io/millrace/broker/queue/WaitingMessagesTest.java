@@ -320,7 +320,7 @@ class WaitingMessagesTest {
                 first.settled(Kind.ACK, one, -1);
             }
             first.leave();
-            rig.dispatch.changed(); // whatever is idle is forgotten
+            rig.shards.changed(); // whatever is idle is forgotten
             assertThat(rig.worker().credit(1).next().record().offset()).isEqualTo(2);
         }
     }

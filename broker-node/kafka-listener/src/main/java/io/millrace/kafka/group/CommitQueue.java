@@ -1,6 +1,6 @@
 package io.millrace.kafka.group;
 
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.Effect;
 import io.millrace.error.Fault;
@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,18 +87,17 @@ final class CommitQueue {
             next.positions().forEach(one -> positions.put(one.partition(), one));
         }
         lane.isWriting = true;
-        CompletableFuture<Void> written;
-        try {
-            written = CompletableFuture.runAsync(
-                    () -> writer.write(shard, first.generation(), List.copyOf(positions.values())), blocking);
-        } catch (RejectedExecutionException e) {
-            written = CompletableFuture.failedFuture(e);
-        }
-        var unused = written.whenComplete((nothing, failure) -> thread.run(() -> {
-            lane.isWriting = false;
-            end(lane, together, failure == null ? null : Waiting.faultOf(failure, ""));
-            writeNext(shard, lane);
-        }));
+        thread.offload(
+                blocking,
+                () -> {
+                    writer.write(shard, first.generation(), List.copyOf(positions.values()));
+                    return true;
+                },
+                (written, failure) -> {
+                    lane.isWriting = false;
+                    end(lane, together, failure == null ? null : Waiting.faultOf(failure, ""));
+                    writeNext(shard, lane);
+                });
     }
 
     private static boolean fits(Commit first, Commit next, int already) {

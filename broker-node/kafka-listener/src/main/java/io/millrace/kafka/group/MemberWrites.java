@@ -1,7 +1,7 @@
 package io.millrace.kafka.group;
 
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.group.ClassicGroups.Opened;
-import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.state.Snapshot;
 import io.millrace.replication.state.CommandOutcome;
@@ -75,14 +75,14 @@ final class MemberWrites {
             thread.run(() -> end(write.done(), KafkaError.GROUP_MAX_SIZE_REACHED));
             return;
         }
-        var unused = group.home()
+        var put = group.home()
                 .putMembers(
                         group.id(),
                         write.snapshot().generation(),
                         write.snapshot().members().size(),
                         ByteBuffer.wrap(members),
-                        thread.deadline(WRITE_NANOS))
-                .whenComplete((result, failure) -> thread.run(() -> written(write.done(), result, failure)));
+                        thread.deadline(WRITE_NANOS));
+        thread.whenComplete(put, (result, failure) -> written(write.done(), result, failure));
     }
 
     private void written(

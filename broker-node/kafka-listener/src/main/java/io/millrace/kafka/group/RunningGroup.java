@@ -2,13 +2,15 @@ package io.millrace.kafka.group;
 
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.ClassicLink;
-import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.group.GroupMemory;
 import io.millrace.broker.name.GroupName;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.state.Action;
 import io.millrace.kafka.group.state.ClassicGroup;
@@ -19,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ final class RunningGroup {
     final MemberWrites writes;
     private final GroupMemory.Account memory;
     private final CoordinatorThread thread;
+    private final CoordinatorThread.Timer nextTick;
     private final Rebalances rebalances;
     private final Map<Long, CompletableFuture<Action.Joined>> joins = new HashMap<>();
     private final Map<Long, CompletableFuture<Action.Synced>> syncs = new HashMap<>();
@@ -50,7 +52,7 @@ final class RunningGroup {
     private final Map<String, ConnectionLogin> logins = new HashMap<>();
 
     private long requests;
-    private @Nullable ScheduledFuture<?> tick;
+
     private boolean isClosed;
 
     /** When the current rebalance began; null: there is none. */
@@ -70,6 +72,7 @@ final class RunningGroup {
         this.opened = opened;
         this.commits = commits;
         this.thread = thread;
+        this.nextTick = thread.timer(this::tick);
         this.state = new ClassicGroup(MembersCodec.decode(opened.members()), limits, thread.nanos());
         this.writes = new MemberWrites(opened, thread);
         this.memory = memory;
@@ -84,7 +87,7 @@ final class RunningGroup {
 
     /** Whether this broker still coordinates the group, and the group was not deleted. */
     boolean isValid() {
-        return !isClosed && opened.isLed() && opened.isCurrent();
+        return !isClosed && opened.term().isCurrent() && opened.isCurrent();
     }
 
     /** Whether nothing is left to coordinate, and the stored state says so too. */
@@ -237,12 +240,12 @@ final class RunningGroup {
     }
 
     private void schedule() {
-        ScheduledFuture<?> before = tick;
-        if (before != null) {
-            before.cancel(false);
-        }
         long next = state.wakeAt();
-        tick = next == Long.MAX_VALUE || isClosed ? null : thread.after(next - thread.nanos(), this::tick);
+        if (next == Long.MAX_VALUE || isClosed) {
+            nextTick.cancel();
+        } else {
+            nextTick.reschedule(next - thread.nanos());
+        }
     }
 
     /** Ends coordination here. Waiting clients look for the next coordinator. */
@@ -250,13 +253,17 @@ final class RunningGroup {
         isClosed = true;
         memory.settle(0);
         schedule();
-        Fault moved = Fault.of(
-                ErrorCode.NOT_LEADER,
-                GroupName.resource(opened.name()),
-                "This broker does not coordinate the group any more.");
-        joins.values().forEach(one -> one.completeExceptionally(moved.asException()));
-        syncs.values().forEach(one -> one.completeExceptionally(moved.asException()));
+        joins.values().forEach(one -> one.completeExceptionally(moved(opened.name())));
+        syncs.values().forEach(one -> one.completeExceptionally(moved(opened.name())));
         joins.clear();
         syncs.clear();
+    }
+
+    static FaultException moved(QualifiedName group) {
+        return Fault.of(
+                        ErrorCode.NOT_LEADER,
+                        GroupName.resource(group),
+                        "This broker is no longer the group's coordinator.")
+                .asException();
     }
 }

@@ -1,9 +1,13 @@
 package io.millrace.kafka.group;
 
+import io.millrace.broker.coordinator.Coordinator;
+import io.millrace.broker.coordinator.CoordinatorRuntime;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LeaderTerm;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.ClassicLink;
-import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -16,10 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,14 +30,16 @@ import org.slf4j.LoggerFactory;
  * Finds the classic groups whose home shards this broker leads, and resumes those with members when it begins to lead.
  * Owned by the coordinator's thread, on which all callbacks run.
  */
-final class RunningGroups {
+final class RunningGroups implements Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(RunningGroups.class);
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long WARN_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ClassicGroups groups;
     private final CoordinatorThread thread;
+    private final CoordinatorRuntime runtime;
+    private final CoordinatorThread.Timer nextCheck;
     private final Executor blocking;
     private final ClassicGroup.Limits limits;
     private final Rebalances rebalances;
@@ -50,13 +54,11 @@ final class RunningGroups {
     /** When the next warning about old formats may be logged. */
     private long warnAfter = Long.MIN_VALUE;
 
-    /** The terms of the shards whose groups were taken over. */
-    private Map<Integer, Long> terms = Map.of();
-
     /** @param blocking runs calls to shards */
     RunningGroups(
             ClassicGroups groups,
             CoordinatorThread thread,
+            LocalShards shards,
             Executor blocking,
             ClassicGroup.Limits limits,
             Rebalances rebalances) {
@@ -65,6 +67,13 @@ final class RunningGroups {
         this.blocking = blocking;
         this.limits = limits;
         this.rebalances = rebalances;
+        this.nextCheck = thread.timer(this::check);
+        this.runtime = new CoordinatorRuntime("Kafka consumer groups", thread, shards, this);
+    }
+
+    /** Starts to follow leadership. Any thread. */
+    void start() {
+        runtime.start();
     }
 
     /** Returns the groups that are coordinated now, by name. */
@@ -72,49 +81,41 @@ final class RunningGroups {
         return running;
     }
 
-    /** Ends what this broker does not coordinate any more, and takes over what it does. Repeats itself. */
-    void look() {
-        var unused = thread.after(LOOK_NANOS, this::look);
+    /** Resumes all groups with members, so that the sessions of members that have died expire. */
+    @Override
+    public CompletableFuture<?> load(LeaderTerm term) {
+        return CompletableFuture.supplyAsync(() -> groups.withMembers(term.shard()), blocking)
+                .thenAcceptAsync(names -> names.forEach(this::resume), thread::run);
+    }
+
+    private void resume(QualifiedName name) {
+        var unused = with(name, false, group -> CompletableFuture.completedFuture(true));
+    }
+
+    @Override
+    public void unload(LeaderTerm term) {
+        running.values().stream()
+                .filter(group -> group.opened.term().equals(term))
+                .toList()
+                .forEach(this::end);
+    }
+
+    /**
+     * Unloads idle groups, and removes members that have lost their rights. Repeats while groups are loaded. A term
+     * also ends without an election, when its replica is quarantined.
+     */
+    private void check() {
+        if (!running.isEmpty()) {
+            nextCheck.schedule(CHECK_NANOS);
+        }
         for (RunningGroup one : List.copyOf(running.values())) {
-            if (!one.opened.isLed() || one.isIdle()) {
+            if (!one.opened.term().isCurrent() || one.isIdle()) {
                 end(one);
             } else {
                 one.removeRevoked();
                 one.removeSilent();
                 one.repairStored();
             }
-        }
-        Map<Integer, Long> before = terms;
-        terms = groups.ledTerms();
-        terms.forEach((shard, term) -> {
-            if (!term.equals(before.get(shard))) {
-                takeOver(shard);
-            }
-        });
-    }
-
-    /** Resumes all groups with members, so that the sessions of members that have died expire. */
-    private void takeOver(int shard) {
-        var unused = submit(() -> groups.withMembers(shard))
-                .whenComplete((names, failure) -> thread.run(() -> {
-                    if (failure != null) {
-                        LOG.warn("Groups of shard {} are not taken over: {}", shard, failure.getMessage());
-                        Map<Integer, Long> left = new HashMap<>(terms);
-                        left.remove(shard);
-                        terms = left;
-                        return;
-                    }
-                    for (QualifiedName name : names) {
-                        var unusedGroup = with(name, false, group -> CompletableFuture.completedFuture(true));
-                    }
-                }));
-    }
-
-    private <T> CompletableFuture<T> submit(Supplier<T> call) {
-        try {
-            return CompletableFuture.supplyAsync(call, blocking);
-        } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(e);
         }
     }
 
@@ -166,18 +167,17 @@ final class RunningGroups {
         opening.put(name, others);
         CompletableFuture<@Nullable Opened> loaded = new CompletableFuture<>();
         CompletableFuture<T> answer = loaded.thenCompose(opened -> event.apply(opened == null ? null : run(opened)));
-        var unused = submit(() -> groups.open(name, create, thread.deadline(OPEN_NANOS)))
-                .whenComplete((opened, failure) -> thread.run(() -> {
-                    opening.remove(name);
-                    // The first event precedes those that waited, so a new group is in use before it can expire.
-                    if (failure != null) {
-                        loaded.completeExceptionally(failure);
-                        others.completeExceptionally(failure);
-                    } else {
-                        loaded.complete(opened);
-                        others.complete(opened == null);
-                    }
-                }));
+        thread.offload(blocking, () -> groups.open(name, create, thread.deadline(OPEN_NANOS)), (opened, failure) -> {
+            opening.remove(name);
+            // The first event precedes those that waited, so a new group is in use before it can expire.
+            if (failure != null) {
+                loaded.completeExceptionally(failure);
+                others.completeExceptionally(failure);
+            } else {
+                loaded.complete(opened);
+                others.complete(opened == null);
+            }
+        });
         return answer;
     }
 
@@ -189,11 +189,11 @@ final class RunningGroups {
         }
         CompletableFuture<Void> ended = new CompletableFuture<>();
         suspended.put(name, ended);
-        var unused = resumed.thenRun(() -> thread.run(() -> {
+        thread.whenComplete(resumed, (nothing, failure) -> {
             suspended.remove(name);
             ended.complete(null);
             var unusedGroup = valid(name); // ends the waiting requests of a deleted group
-        }));
+        });
         RunningGroup known = running.get(name);
         return known == null ? CompletableFuture.completedFuture(null) : known.drained();
     }
@@ -215,6 +215,9 @@ final class RunningGroups {
     }
 
     private RunningGroup run(Opened opened) {
+        if (!opened.term().equals(runtime.term(opened.home()))) {
+            throw RunningGroup.moved(opened.name());
+        }
         CommitQueue commits = new CommitQueue(
                 thread,
                 blocking,
@@ -223,6 +226,7 @@ final class RunningGroups {
         RunningGroup group =
                 new RunningGroup(opened, limits, commits, groups.memory().open(), thread, rebalances);
         running.put(opened.name(), group);
+        nextCheck.schedule(CHECK_NANOS);
         return group;
     }
 }

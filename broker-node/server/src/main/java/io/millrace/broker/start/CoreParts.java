@@ -4,9 +4,10 @@ import io.millrace.broker.admission.Admission;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
-import io.millrace.broker.group.GroupCoordinator;
 import io.millrace.broker.group.GroupCore;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
@@ -119,24 +120,28 @@ public record CoreParts(
         RecordLoader loader = new RecordLoader(admission, readers);
         Groups groups = new Groups(partitions, toShards, environment.random());
         Fetches fetches = new Fetches(partitions, groups, nanos, readers, timers, BrokerMetrics.reads(metrics));
+        LocalShards localShards = localShards(host.changes(), shards);
         GroupCore grouped = GroupCore.of(
                 partitions,
                 groups,
                 fetches,
                 toShards,
-                groupThread,
+                new CoordinatorThread(groupThread, environment.time(), nanos),
+                localShards,
                 groupCalls,
                 limits.bytesInFlight(),
                 environment.time(),
                 nanos,
                 environment.random());
-        QueueDispatch dispatch = new QueueDispatch(partitions, queueThread, loader, environment.time(), nanos);
+        QueueDispatch dispatch = QueueDispatch.start(
+                partitions, new CoordinatorThread(queueThread, environment.time(), nanos), localShards, loader);
         ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
         OwnErasures erasures = new OwnErasures(shards, nanos);
         Authentication authentication = Authentication.build(host, shared, passwords, timers);
         Core core = new Core(
                 shared,
                 partitions,
+                localShards,
                 new NamespaceAdmin(shared, partitions),
                 topics,
                 new ProducerIds(shared),
@@ -159,8 +164,6 @@ public record CoreParts(
                 authentication.clientLogins(),
                 authentication.unready());
         BrokerMetrics.core(metrics, core, role.own());
-        follow(host.changes(), grouped.coordinator(), shards);
-        follow(host.changes(), dispatch);
         return new CoreParts(core, toShards, replicaCheck, calls, readers, timers);
     }
 
@@ -200,15 +203,11 @@ public record CoreParts(
                 host.nanos());
     }
 
-    /** Makes groups follow leadership and metadata from now on. Both may have changed before. */
-    private static void follow(Changes changes, GroupCoordinator groups, OpenShards shards) {
-        changes.onMetadata(groups::metadataChanged); // first: a group that starts reads the metadata once
-        changes.onLeadership((shard, leadership) -> groups.leadershipChanged(shard));
-        shards.ids().forEach(groups::leadershipChanged);
-    }
-
-    private static void follow(Changes changes, QueueDispatch queues) {
-        changes.onLeadership((shard, leadership) -> queues.changed());
-        changes.onMetadata(queues::changed);
+    /** Connects the coordinators to changes of leadership and metadata. */
+    private static LocalShards localShards(Changes changes, OpenShards shards) {
+        LocalShards local = new LocalShards(shards::shards);
+        changes.onMetadata(local::changed);
+        changes.onLeadership((shard, leadership) -> local.changed());
+        return local;
     }
 }

@@ -1,6 +1,6 @@
 package io.millrace.broker.queue.source;
 
-import io.millrace.broker.group.CoordinatorThread;
+import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.queue.PartitionFeed;
@@ -59,23 +59,23 @@ public final class FeedLog {
      * {@code lost} was called before
      */
     public void write(QueueChange change, Consumer<QueueResult> then, Consumer<Fault> refused) {
-        var unused = place.shard()
-                .execute(new ShardCommand.OnQueue(place.id(), queue, change), thread.deadline(WRITE_NANOS))
-                .whenComplete((result, failure) -> thread.run(() -> {
-                    if (failure != null) {
-                        Fault fault = Waiting.faultOf(failure, place.resource());
-                        if (fault.effect() != Effect.NOT_WRITTEN) {
-                            lost.accept(fault.message());
-                        }
-                        refused.accept(fault);
-                    } else if (result.result() instanceof ShardCommand.QueueChanged changed
-                            && !(changed.result() instanceof QueueResult.Unknown)) {
-                        whole(() -> then.accept(changed.result()));
-                    } else {
-                        lost.accept("the partition does not know the queue");
-                        refused.accept(notReady());
-                    }
-                }));
+        var written = place.shard()
+                .execute(new ShardCommand.OnQueue(place.id(), queue, change), thread.deadline(WRITE_NANOS));
+        thread.whenComplete(written, (result, failure) -> {
+            if (failure != null) {
+                Fault fault = Waiting.faultOf(failure, place.resource());
+                if (fault.effect() != Effect.NOT_WRITTEN) {
+                    lost.accept(fault.message());
+                }
+                refused.accept(fault);
+            } else if (result.result() instanceof ShardCommand.QueueChanged changed
+                    && !(changed.result() instanceof QueueResult.Unknown)) {
+                whole(() -> then.accept(changed.result()));
+            } else {
+                lost.accept("the partition does not know the queue");
+                refused.accept(notReady());
+            }
+        });
     }
 
     public Fault notReady() {
@@ -87,35 +87,27 @@ public final class FeedLog {
 
     /** Reads records on another thread, and calls {@code then} on the queues' thread. Their memory is released after it. */
     public <T> void load(Function<ReadMemory, T> what, Consumer<T> then) {
-        var unused = loader.load(place.resource(), what)
-                .whenComplete((loaded, failure) -> thread.run(() -> {
-                    if (failure != null) {
-                        lost.accept(String.valueOf(failure.getMessage()));
-                        return;
-                    }
-                    try (loaded) {
-                        if (!isClosed) {
-                            whole(() -> then.accept(loaded.value()));
-                        }
-                    }
-                }));
+        thread.whenComplete(loader.load(place.resource(), what), (loaded, failure) -> {
+            if (failure != null) {
+                lost.accept(String.valueOf(failure.getMessage()));
+                return;
+            }
+            try (loaded) {
+                if (!isClosed) {
+                    whole(() -> then.accept(loaded.value()));
+                }
+            }
+        });
     }
 
     /** Reads rows on another thread, and calls {@code then} on the queues' thread. */
     public <T> void read(Supplier<T> what, Consumer<T> then) {
-        loader.readers().execute(() -> {
-            T found;
-            try {
-                found = what.get();
-            } catch (RuntimeException e) {
-                thread.run(() -> lost.accept(String.valueOf(e.getMessage())));
-                return;
+        thread.offload(loader.readers(), what, (found, failure) -> {
+            if (failure != null) {
+                lost.accept(String.valueOf(failure.getMessage()));
+            } else if (!isClosed) {
+                whole(() -> then.accept(found));
             }
-            thread.run(() -> {
-                if (!isClosed) {
-                    whole(() -> then.accept(found));
-                }
-            });
         });
     }
 

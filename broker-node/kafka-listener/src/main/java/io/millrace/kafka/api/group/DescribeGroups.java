@@ -14,7 +14,7 @@ import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.message.AuthorizedOperations;
 import io.millrace.kafka.fault.KafkaError;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.ClassicGroup;
 import io.millrace.kafka.group.state.Snapshot;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup
 import org.jspecify.annotations.Nullable;
 
 /** Describes groups with their members, those of the native protocol too. */
-record DescribeGroups(KafkaCore core, Coordinator groups) implements Api.Handler<DescribeGroupsRequestData> {
+record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<DescribeGroupsRequestData> {
     private static final int FIRST_WITH_NOT_FOUND = 6;
 
     @Override
@@ -50,7 +50,7 @@ record DescribeGroups(KafkaCore core, Coordinator groups) implements Api.Handler
         }
         DescribedGroup group;
         try {
-            Coordinator.View view = view(call, name, deadline);
+            KafkaGroupCoordinator.View view = view(call, name, deadline);
             group = view == null ? nativeGroup(call, name, deadline) : classic(call, name, view);
         } catch (FaultException e) {
             return new DescribedGroup().setGroupId(name).setErrorCode(GroupFaults.code(e));
@@ -61,7 +61,7 @@ record DescribeGroups(KafkaCore core, Coordinator groups) implements Api.Handler
     }
 
     /** Returns a classic group; null: there is none. Names of other groups do not occupy the coordinator's thread. */
-    private Coordinator.@Nullable View view(Call call, String name, long deadline) {
+    private KafkaGroupCoordinator.@Nullable View view(Call call, String name, long deadline) {
         ClassicGroups classic = core.core().groups().classic();
         classic.check(call.caller(), Operation.DESCRIBE, name);
         return classic.exists(call.caller().qualify(name))
@@ -70,7 +70,7 @@ record DescribeGroups(KafkaCore core, Coordinator groups) implements Api.Handler
     }
 
     /** During a rebalance the protocol, the subscriptions and the assignments are about to change, and are omitted. */
-    private static DescribedGroup classic(Call call, String name, Coordinator.View view) {
+    private static DescribedGroup classic(Call call, String name, KafkaGroupCoordinator.View view) {
         Snapshot snapshot = view.snapshot();
         boolean isStable = view.state() == ClassicGroup.State.STABLE;
         List<DescribedGroupMember> members = new ArrayList<>();

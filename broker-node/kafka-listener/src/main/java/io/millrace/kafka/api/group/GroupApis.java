@@ -2,7 +2,7 @@ package io.millrace.kafka.api.group;
 
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import java.util.List;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
@@ -19,7 +19,7 @@ import org.apache.kafka.common.message.SyncGroupRequestData;
 public final class GroupApis {
     private GroupApis() {}
 
-    public static List<Api> all(KafkaCore core, Coordinator groups) {
+    public static List<Api> all(KafkaCore core, KafkaGroupCoordinator groups) {
         return List.of(
                 Api.of(8, 2, 9, 8, OffsetCommitRequestData::new, new OffsetCommit(core, groups)),
                 Api.of(9, 1, 9, 6, OffsetFetchRequestData::new, new OffsetFetch(core)),

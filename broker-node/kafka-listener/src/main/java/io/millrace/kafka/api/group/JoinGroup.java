@@ -7,7 +7,7 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.Action;
 import io.millrace.kafka.group.state.Join;
 import io.millrace.kafka.group.state.Snapshot;
@@ -20,7 +20,7 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
 
 /** Adds a member to a group. The response waits until the group's rebalance begins its next phase. */
-record JoinGroup(KafkaCore core, Coordinator groups) implements Api.Handler<JoinGroupRequestData> {
+record JoinGroup(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<JoinGroupRequestData> {
     private static final int FIRST_WITH_REBALANCE_TIMEOUT = 1;
     private static final int FIRST_WITH_REQUIRED_ID = 4;
     private static final int FIRST_WITH_PROTOCOL_TYPE = 7;

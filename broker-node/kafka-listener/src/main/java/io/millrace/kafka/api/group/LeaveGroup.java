@@ -2,7 +2,7 @@ package io.millrace.kafka.api.group;
 
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.call.Call;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +12,7 @@ import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
 
 /** Removes members from a group. */
-record LeaveGroup(Coordinator groups) implements Api.Handler<LeaveGroupRequestData> {
+record LeaveGroup(KafkaGroupCoordinator groups) implements Api.Handler<LeaveGroupRequestData> {
     private static final int FIRST_WITH_MANY_MEMBERS = 3;
 
     @Override
@@ -24,7 +24,7 @@ record LeaveGroup(Coordinator groups) implements Api.Handler<LeaveGroupRequestDa
                         call.caller(),
                         request.groupId(),
                         leaving.stream()
-                                .map(one -> new Coordinator.Leaving(
+                                .map(one -> new KafkaGroupCoordinator.Leaving(
                                         one.memberId(), GroupFaults.orEmpty(one.groupInstanceId())))
                                 .toList())
                 .handle((errors, failure) -> {

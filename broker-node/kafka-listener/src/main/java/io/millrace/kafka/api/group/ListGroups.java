@@ -4,7 +4,7 @@ import io.millrace.broker.group.GroupSummary;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.ClassicGroup;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 
 /** Lists the groups that this broker coordinates, those of the native protocol too. */
-record ListGroups(KafkaCore core, Coordinator groups) implements Api.Handler<ListGroupsRequestData> {
+record ListGroups(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<ListGroupsRequestData> {
     private static final String CLASSIC = "classic";
 
     @Override

@@ -8,7 +8,7 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Stores positions of a group. Its members commit, or programs that are no members while the group has none. See
  * {@link Offsets} for negative offsets.
  */
-record OffsetCommit(KafkaCore core, Coordinator groups) implements Api.Handler<OffsetCommitRequestData> {
+record OffsetCommit(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<OffsetCommitRequestData> {
     private static final int FIRST_WITH_NOT_FOUND = 9;
 
     @Override

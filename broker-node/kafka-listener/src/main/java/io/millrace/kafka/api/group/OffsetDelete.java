@@ -11,7 +11,7 @@ import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.KafkaError;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -27,7 +27,7 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResp
 import org.jspecify.annotations.Nullable;
 
 /** Deletes positions of a group on topics that its members do not read. */
-record OffsetDelete(KafkaCore core, Coordinator groups) implements Api.Handler<OffsetDeleteRequestData> {
+record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<OffsetDeleteRequestData> {
     @Override
     public CompletableFuture<OffsetDeleteResponseData> answer(OffsetDeleteRequestData request, Call call) {
         return KafkaCore.run(
@@ -39,7 +39,7 @@ record OffsetDelete(KafkaCore core, Coordinator groups) implements Api.Handler<O
     }
 
     private OffsetDeleteResponseData delete(
-            OffsetDeleteRequestData request, Call call, Coordinator.@Nullable View view) {
+            OffsetDeleteRequestData request, Call call, KafkaGroupCoordinator.@Nullable View view) {
         String resource = GroupName.resource(request.groupId());
         if (request.groupId().isEmpty()) {
             throw GroupName.invalid(call.caller().qualify("")).asException();

@@ -6,7 +6,7 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
-import io.millrace.kafka.group.Coordinator;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.Action;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,7 +15,7 @@ import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 
 /** Returns the assignment of a member, once the leader's assignment is stored. */
-record SyncGroup(KafkaCore core, Coordinator groups) implements Api.Handler<SyncGroupRequestData> {
+record SyncGroup(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<SyncGroupRequestData> {
     @Override
     public CompletableFuture<SyncGroupResponseData> answer(SyncGroupRequestData request, Call call) {
         Map<String, ByteString> assignments = new HashMap<>();

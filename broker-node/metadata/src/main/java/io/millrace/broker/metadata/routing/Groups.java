@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.routing;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.GroupName;
@@ -12,8 +13,6 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.row.GroupRow;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -24,15 +23,13 @@ import org.jspecify.annotations.Nullable;
  * has no data under it any more. Thread safe; calls may block until their deadline.
  */
 public final class Groups {
-    private static final int REMEMBERED = 10_000;
+    private static final int MAX_CACHED = 10_000;
 
     private final Partitions partitions;
     private final ShardCommands commands;
     private final RandomGenerator random;
-    private final Object lock = new Object();
-
-    @GuardedBy("lock")
-    private final Map<QualifiedName, UUID> seen = new LinkedHashMap<>(16, 0.75f, true);
+    private final Cache<QualifiedName, UUID> ids =
+            CacheBuilder.newBuilder().maximumSize(MAX_CACHED).build();
 
     public Groups(Partitions partitions, ShardCommands commands, RandomGenerator random) {
         this.partitions = partitions;
@@ -84,9 +81,7 @@ public final class Groups {
      * Removes the cached id of a group that has no data under it. The group may have been deleted and created again.
      */
     public void forget(QualifiedName name) {
-        synchronized (lock) {
-            seen.remove(name);
-        }
+        ids.invalidate(name);
     }
 
     /**
@@ -120,11 +115,9 @@ public final class Groups {
 
     private @Nullable UUID find(QualifiedName name, long deadlineNanos) {
         checkNativeName(name, partitions.image());
-        synchronized (lock) {
-            UUID known = seen.get(name);
-            if (known != null) {
-                return known;
-            }
+        UUID known = ids.getIfPresent(name);
+        if (known != null) {
+            return known;
         }
         int home = partitions.home(name);
         UUID inReplica = inReplica(home, name);
@@ -151,12 +144,7 @@ public final class Groups {
     }
 
     private UUID remember(QualifiedName name, UUID id) {
-        synchronized (lock) {
-            seen.put(name, id);
-            if (seen.size() > REMEMBERED) {
-                seen.remove(seen.keySet().iterator().next());
-            }
-        }
+        ids.put(name, id);
         return id;
     }
 }

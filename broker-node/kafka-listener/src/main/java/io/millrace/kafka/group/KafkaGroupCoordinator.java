@@ -3,10 +3,11 @@ package io.millrace.kafka.group;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.ClassicLink;
-import io.millrace.broker.group.CoordinatorThread;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -30,14 +31,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates the classic groups whose home shards this broker leads. One thread passes the events of each group to its
  * state machine. Thread safe; no method blocks.
  */
-public final class Coordinator implements ClassicLink.Coordinator {
+public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
     /** The heap for an assignment in a request, without its bytes. */
     private static final long ASSIGNMENT_BYTES = 128;
 
@@ -50,9 +50,10 @@ public final class Coordinator implements ClassicLink.Coordinator {
     private final ClassicGroup missing;
 
     /** @param blocking runs calls to shards */
-    public Coordinator(
+    public KafkaGroupCoordinator(
             ClassicGroups groups,
             CoordinatorThread thread,
+            LocalShards shards,
             Executor blocking,
             ClassicGroup.Limits limits,
             Rebalances rebalances) {
@@ -60,18 +61,13 @@ public final class Coordinator implements ClassicLink.Coordinator {
         this.thread = thread;
         this.blocking = blocking;
         this.missing = new ClassicGroup(Snapshot.empty(0), limits, 0);
-        this.running = new RunningGroups(groups, thread, blocking, limits, rebalances);
+        this.running = new RunningGroups(groups, thread, shards, blocking, limits, rebalances);
     }
 
     /** Starts to take over the groups of shards that this broker begins to lead. */
     public void start() {
         groups.link().connect(this);
-        thread.run(running::look);
-    }
-
-    /** Runs a task on the coordinator's thread. The future has its result or its failure. */
-    private <T extends @Nullable Object> CompletableFuture<T> onThread(Supplier<CompletableFuture<T>> task) {
-        return CompletableFuture.completedFuture(task).thenComposeAsync(Supplier::get, thread::run);
+        running.start();
     }
 
     /**
@@ -92,7 +88,7 @@ public final class Coordinator implements ClassicLink.Coordinator {
         } catch (FaultException e) {
             return CompletableFuture.failedFuture(e);
         }
-        return onThread(() -> running.with(caller.qualify(name), create, event));
+        return thread.call(() -> running.with(caller.qualify(name), create, event));
     }
 
     /** As {@link #with}, for a request of a member. The group with the empty name can only store positions. */
@@ -243,7 +239,7 @@ public final class Coordinator implements ClassicLink.Coordinator {
 
     @Override
     public CompletableFuture<ClassicLink.@Nullable Members> members(QualifiedName name, UUID id) {
-        return onThread(() -> {
+        return thread.call(() -> {
             RunningGroup group = running.valid(name);
             return group == null || !group.opened.id().equals(id)
                     ? CompletableFuture.<ClassicLink.@Nullable Members>completedFuture(null)
@@ -253,7 +249,7 @@ public final class Coordinator implements ClassicLink.Coordinator {
 
     @Override
     public CompletableFuture<Void> suspend(QualifiedName name, CompletableFuture<Void> resumed) {
-        return onThread(() -> running.suspend(name, resumed));
+        return thread.call(() -> running.suspend(name, resumed));
     }
 
     @Override
@@ -285,7 +281,7 @@ public final class Coordinator implements ClassicLink.Coordinator {
 
     /** Returns the states of the loaded groups of the caller's namespace, by name. */
     public CompletableFuture<Map<String, ClassicGroup.State>> states(Caller caller) {
-        return onThread(() -> {
+        return thread.call(() -> {
             Map<String, ClassicGroup.State> states = new HashMap<>();
             running.all().forEach((name, group) -> {
                 if (name.namespace().equals(caller.namespace())) {

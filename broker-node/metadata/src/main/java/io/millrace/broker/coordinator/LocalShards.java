@@ -1,0 +1,30 @@
+package io.millrace.broker.coordinator;
+
+import io.millrace.replication.shard.Shard;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+
+/** The data shards that are open on this broker. Passes changes to all coordinator runtimes. Thread safe. */
+public final class LocalShards {
+    private final Supplier<List<Shard>> open;
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+    /** @param open must not block */
+    public LocalShards(Supplier<List<Shard>> open) {
+        this.open = open;
+    }
+
+    /** Reports a change of the metadata, or of a shard's leader. Does not block. */
+    public void changed() {
+        listeners.forEach(Runnable::run);
+    }
+
+    List<Shard> open() {
+        return open.get();
+    }
+
+    void listen(Runnable listener) {
+        listeners.add(listener);
+    }
+}
