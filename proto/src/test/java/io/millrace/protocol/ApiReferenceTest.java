@@ -33,12 +33,12 @@ final class ApiReferenceTest {
     @Test
     void knowsCallsFieldsAndValues() throws IOException {
         assertThat(rendered())
-                .contains(
-                        "## AdminService\n\nAdministration of topics and of the cluster.\n\n### CreateTopic\n\n[CreateTopicRequest](#createtopicrequest) → ")
-                .contains("| 3 | `replication` | `int32` | 0: the cluster's default. |\n")
-                .contains("| 2 | `CLIENT` | The producer chooses the partition. |\n")
-                .contains("| 5 | `config` | `map<string, string>` | |\n")
-                .contains("| 1 | `hello` | [Hello](#joinrequest-hello) | One of `message`. |\n")
+                .contains("## AdminService\n\nAdministration of topics and of the cluster.\n\n### CreateTopic\n\nRequest:\n\n- `name` (1, string)\n")
+                .contains("- `replication` (3, int32): 0: the cluster's default.\n")
+                .contains("- `CLIENT` (2): The producer chooses the partition.\n")
+                .contains("- `config` (5, map&lt;string, string>)\n")
+                .contains("Request stream:\n\n- `hello` (1, [Hello](#joinrequest-hello), oneof message)\n")
+                .contains("Request stream: `PublishRequest`\n\nResponse stream: `PublishResponse`\n")
                 .contains("\n- Pong: No action.\n")
                 .doesNotContain("\n\n\n");
     }
