@@ -91,7 +91,7 @@ class CommandLineTest {
         };
         assertThat(Main.run(fake.writingTo(new StandardOutput(full, isPipe::get)), "version"))
                 .isEqualTo(ExitCode.FAILURE.number());
-        assertThat(fake.err()).isEqualTo("millrace: cannot write: No space left on device\n");
+        assertThat(fake.err()).isEqualTo("millrace: cannot write the output: No space left on device\n");
         fake.err.reset();
         isPipe.set(true);
         assertThat(Main.run(fake.writingTo(new StandardOutput(full, isPipe::get)), "completion"))
@@ -118,7 +118,7 @@ class CommandLineTest {
                 "group delete billing                                | use --yes",
                 "group reset billing                                 | specify either --to",
                 "group reset billing --to start --back 2h            | specify either --to",
-                "group reset billing --back soon                     | 'soon' is not a duration with its unit",
+                "group reset billing --back soon                     | 'soon' is not a duration; use a number",
                 "group pause billing --partitions 1                  | --partitions requires --topic",
                 "topic create                                        | Missing required parameter: 'TOPIC'",
                 "topic create t --partitions x                       | 'x' is not an int",
@@ -135,7 +135,7 @@ class CommandLineTest {
                 "consume t --from offset:-1 --partition 0            | offset must be 0 or more",
                 "consume t --from offset:x --partition 0             | must be a non-negative integer",
                 "consume t --from offset:5                           | requires exactly one --partition",
-                "consume t --from time:2001-01-08T00:00              | is no time without a zone",
+                "consume t --from time:2001-01-08T00:00              | has no time zone",
                 "consume t --max -1                                  | --max must be 0 or more",
                 "consume t --partition -1                            | --partition must be 0 or more",
                 "consume t --format xml                              | but was 'xml'",
@@ -156,7 +156,7 @@ class CommandLineTest {
                 "topic list --timeout 10x                            | '10x' has an unknown unit",
                 "topic list --timeout 0                              | --timeout must be between",
                 "topic list --bootstrap nowhere:port                 | --bootstrap nowhere:port",
-                "topic list --bootstrap http://127.0.0.1:7070        | leave out",
+                "topic list --bootstrap http://127.0.0.1:7070        | must be host:port; remove",
                 "topic list --bootstrap a:1 --context b              | cannot be used together",
                 "context                                             | expected list, use, set or delete",
                 "context set a.b --bootstrap a:1                     | use only letters, digits",

@@ -23,8 +23,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logins, and the administration of users, tokens and rules. Thread safe. Each call waits for its response, at most for
- * the client's request timeout, and throws a {@link MillraceException} on failure.
+ * Authentication, and the administration of users, tokens and ACLs. Thread safe. Each call blocks for at most the
+ * client's request timeout and throws a {@link MillraceException} on failure.
  */
 public final class Access {
     private final UnaryCalls brokers;
@@ -33,9 +33,9 @@ public final class Access {
         this.brokers = new UnaryCalls(cluster, timeoutNanos);
     }
 
-    /** The text of a token, for {@link ClientConfig.Builder#token}. It cannot be read again. */
+    /** A token to pass to {@link ClientConfig.Builder#token}. The secret cannot be retrieved again. */
     public record Login(String token, Instant expires) {
-        /** Returns the time only: the token is a secret. */
+        /** Omits the token, which is a secret. */
         @Override
         public String toString() {
             return "Login[expires=" + expires + "]";
@@ -43,30 +43,30 @@ public final class Access {
     }
 
     /**
-     * The user of a client.
+     * The identity of a client.
      *
-     * @param name empty: the client has no login
-     * @param isSecured whether the cluster requires logins
-     * @param namespace the one that the client uses
+     * @param name the user name; empty if the client is not authenticated
+     * @param isSecured whether the cluster requires authentication
+     * @param namespace the namespace that the client uses
      */
     public record Identity(
             String name, List<String> roles, boolean isAdministrator, boolean isSecured, String namespace) {}
 
-    /** How a user proves its name. A user has one method, so that no other user can take the name by another one. */
+    /** How a user authenticates. Each user has one method, which prevents impersonation through another method. */
     public enum Method {
-        /** A password, or tokens that the cluster has issued. */
+        /** A password, or tokens issued by the cluster. */
         PASSWORD,
         CERTIFICATE,
-        /** Tokens of an identity provider. */
+        /** Tokens issued by an identity provider. */
         OIDC
     }
 
     /**
      * A user of the cluster.
      *
-     * @param tokens the number of its tokens, logins included
-     * @param namespace of its clients that name none. A new user has that of the client that creates it
-     * @param isDisabled it cannot log in
+     * @param tokens the number of its tokens, including login sessions
+     * @param namespace its default namespace; initially the namespace of the client that created the user
+     * @param isDisabled whether the user is prevented from authenticating
      */
     public record User(
             String name,
@@ -77,7 +77,7 @@ public final class Access {
             int tokens,
             String namespace,
             boolean isDisabled) {
-        /** Creates a user that is not disabled. */
+        /** Creates an enabled user. */
         public User(
                 String name,
                 Method method,
@@ -90,17 +90,17 @@ public final class Access {
         }
     }
 
-    /** @param isLogin whether a login created it */
+    /** Describes a token. {@code isLogin} is true if {@link Access#login} created it. */
     public record Token(String id, String user, String name, boolean isLogin, Instant created, Instant expires) {}
 
-    /** The kinds of resources to which rules apply. */
+    /** The resource types of ACL rules. */
     public enum Kind {
         TOPIC,
         GROUP,
         QUEUE,
         TRANSACTION,
         CLUSTER,
-        /** A rule for a namespace also applies to all that it contains. */
+        /** A rule for a namespace also applies to every resource in it. */
         NAMESPACE
     }
 
@@ -114,18 +114,18 @@ public final class Access {
         DESCRIBE_CONFIGS,
         ALTER_CONFIGS,
         MONITOR,
-        /** In rules: every operation. */
+        /** Matches every operation. */
         ALL
     }
 
     /**
-     * Allows or denies an operation. What no rule allows is refused, and a rule that denies has precedence.
+     * An ACL rule. Access is denied unless a rule allows it, and deny rules take precedence.
      *
      * @param subject {@code user:NAME}, {@code role:NAME}, or {@code *} for every user
-     * @param address IP address of the client; empty: any
-     * @param name of the resource; empty for the cluster
-     * @param isPrefix whether the rule applies to all names that begin with {@code name}
-     * @param namespace of the resource; empty: that of the client
+     * @param address the client's IP address, or empty for any address
+     * @param name the resource name; empty for the cluster
+     * @param isPrefix whether the rule matches all names that start with {@code name}
+     * @param namespace the namespace of the resource, or empty for the client's namespace
      */
     public record Rule(
             boolean isDenied,
@@ -136,7 +136,7 @@ public final class Access {
             boolean isPrefix,
             Operation operation,
             String namespace) {
-        /** Creates a rule in the namespace of the client. */
+        /** Creates a rule in the client's namespace. */
         public Rule(
                 boolean isDenied,
                 String subject,
@@ -150,16 +150,16 @@ public final class Access {
     }
 
     /**
-     * Whether a user may do something.
+     * The result of an authorization check.
      *
-     * @param rule decides; null: there is none, or the user is an administrator
+     * @param rule the matching rule; null if none matches or the user is an administrator
      */
     public record Decision(
             boolean isAllowed,
             boolean isAdministrator,
             @Nullable Rule rule) {}
 
-    /** Returns a token for a user. The client itself does not use it: pass it to a new client. */
+    /** Exchanges a password for a token. This client does not use the token; pass it to a new client. */
     public Login login(String user, String password) {
         var response = brokers.call(
                 AccessCalls.LOGIN,
@@ -167,7 +167,7 @@ public final class Access {
         return new Login(response.getToken(), Instant.ofEpochMilli(response.getExpiresMillis()));
     }
 
-    /** Ends the token of this client. */
+    /** Revokes this client's token. */
     public void logout() {
         brokers.call(AccessCalls.LOGOUT, LogoutRequest.getDefaultInstance());
     }
@@ -182,12 +182,12 @@ public final class Access {
                 response.getNamespace());
     }
 
-    /** @param password null: the user has tokens only */
+    /** Creates a user. If {@code password} is null, the user can only authenticate with tokens. */
     public User createUser(String name, @Nullable String password, Collection<String> roles, boolean isAdministrator) {
         return createUser(name, Method.PASSWORD, password, roles, isAdministrator);
     }
 
-    /** @param password null unless the method is {@link Method#PASSWORD} */
+    /** Creates a user. {@code password} must be null unless the method is {@link Method#PASSWORD}. */
     public User createUser(
             String name, Method method, @Nullable String password, Collection<String> roles, boolean isAdministrator) {
         return AccessWire.user(brokers.call(
@@ -202,16 +202,12 @@ public final class Access {
                 .getUser());
     }
 
-    /** Sets a new password, as an administrator. It ends the user's logins, but not its other tokens. */
+    /** Sets a user's password as an administrator. Ends the user's login sessions; its other tokens stay valid. */
     public void changePassword(String user, String password) {
         changePassword(user, password, "");
     }
 
-    /**
-     * Does the same for a user that changes its own password.
-     *
-     * @param currentPassword that of this client's user
-     */
+    /** Changes the caller's own password, which requires the current one. */
     public void changePassword(String user, String password, String currentPassword) {
         brokers.call(
                 AccessCalls.ALTER_USER,
@@ -222,7 +218,7 @@ public final class Access {
                         .build());
     }
 
-    /** Revokes the certificates of a user whose validity begins earlier, and ends their streams. */
+    /** Revokes a user's certificates with an earlier notBefore time, and closes the streams that use them. */
     public void revokeCertificates(String user, Instant before) {
         brokers.call(
                 AccessCalls.ALTER_USER,
@@ -253,7 +249,7 @@ public final class Access {
                 .getUser());
     }
 
-    /** Sets the namespace of a user's clients that name none. Open streams and connections stay in theirs. */
+    /** Sets a user's default namespace. Open streams and connections are not affected. */
     public User setNamespace(String user, String namespace) {
         return AccessWire.user(brokers.call(
                         AccessCalls.ALTER_USER,
@@ -264,7 +260,10 @@ public final class Access {
                 .getUser());
     }
 
-    /** Disables or enables a user. A disabled one cannot log in, and its streams end. Its tokens and rules are kept. */
+    /**
+     * Disables or enables a user. A disabled user cannot authenticate, and its streams are closed. Its tokens and ACLs
+     * are kept.
+     */
     public User setDisabled(String user, boolean isDisabled) {
         return AccessWire.user(brokers.call(
                         AccessCalls.ALTER_USER,
@@ -275,7 +274,7 @@ public final class Access {
                 .getUser());
     }
 
-    /** Deletes a user with its tokens and its ALLOW rules. Its DENY rules and the revocation of its certificates stay. */
+    /** Deletes a user with its tokens and ALLOW rules. Its DENY rules and certificate revocations are kept. */
     public void deleteUser(String name) {
         brokers.call(
                 AccessCalls.DELETE_USER,
@@ -289,20 +288,20 @@ public final class Access {
     }
 
     /**
-     * Creates a token for a program. Unless this client's user is an administrator, the token expires and is revoked with
-     * the token of this client.
+     * Creates a token for an application. Unless the caller is an administrator, it expires and is revoked together
+     * with this client's token.
      *
-     * @param user empty: the user of this client
-     * @param name a text for people
+     * @param user the token's owner, or empty for the caller
+     * @param name a descriptive label
      */
     public Login createToken(String user, String name, Duration lifetime) {
         return createToken(user, name, lifetime, "");
     }
 
     /**
-     * Creates a token that is independent of the token of this client.
+     * Creates a token whose lifetime is independent of this client's token.
      *
-     * @param currentPassword that of this client's user
+     * @param currentPassword the caller's password
      */
     public Login createToken(String user, String name, Duration lifetime, String currentPassword) {
         var response = brokers.call(
@@ -317,14 +316,14 @@ public final class Access {
                 response.getText(), Instant.ofEpochMilli(response.getToken().getExpiresMillis()));
     }
 
-    /** @param id from {@link #tokens} */
+    /** Revokes a token by its id, as returned by {@link #tokens}. */
     public void revokeToken(String id) {
         brokers.call(
                 AccessCalls.REVOKE_TOKEN,
                 RevokeTokenRequest.newBuilder().setId(id).build());
     }
 
-    /** @param user empty: the user of this client; {@code *}: all users */
+    /** Lists a user's tokens. Pass an empty name for the caller, or {@code *} for all users. */
     public List<Token> tokens(String user) {
         return brokers
                 .call(
@@ -344,7 +343,7 @@ public final class Access {
                         .build());
     }
 
-    /** Removes these rules. Others remain, also if they allow the same. */
+    /** Removes exactly these rules. Other rules that grant the same access are kept. */
     public void removeRules(Collection<Rule> rules) {
         brokers.call(
                 AccessCalls.CHANGE_RULES,
@@ -353,14 +352,14 @@ public final class Access {
                         .build());
     }
 
-    /** Returns the rules of all namespaces that the client may describe. */
+    /** Lists the ACL rules of all namespaces that the caller may describe. */
     public List<Rule> rules() {
         return brokers.call(AccessCalls.LIST_RULES, ListRulesRequest.getDefaultInstance()).getRulesList().stream()
                 .map(AccessWire::rule)
                 .toList();
     }
 
-    /** Returns whether a user may do something, and the rule that decides. */
+    /** Returns whether a user is authorized for an operation, and the matching rule. */
     public Decision explain(String user, Operation operation, Kind kind, String name) {
         var response = brokers.call(
                 AccessCalls.EXPLAIN_ACCESS,
@@ -377,8 +376,8 @@ public final class Access {
     }
 
     /**
-     * Returns the clients that one broker would refuse with {@code security: on}. It counts them with {@code security:
-     * brokers}. Use a client that connects to this broker only.
+     * Lists the clients that a broker would reject with {@code security: on}. The broker tracks them while it runs with
+     * {@code security: brokers}. Call this from a client that connects only to that broker.
      */
     public UnreadyClients unreadyClients() {
         return AccessWire.unready(

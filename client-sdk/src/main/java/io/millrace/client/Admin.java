@@ -40,9 +40,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Administration of topics and of the cluster. Thread safe. Each call waits for its response, at most for the client's
- * request timeout, and throws a {@link MillraceException} on failure. If the response to a creation or deletion was
- * lost, it throws an {@link IndeterminateException}: check the result before a retry.
+ * Administration of topics and of the cluster. Thread safe. Each call blocks for at most the client's request timeout
+ * and throws a {@link MillraceException} on failure. If the response to a create or delete request is lost, the call
+ * throws an {@link IndeterminateException}; check the outcome before retrying.
  */
 public final class Admin {
     private static final int TOPICS_PER_PAGE = 1_000;
@@ -65,10 +65,7 @@ public final class Admin {
         return create(topic, false);
     }
 
-    /**
-     * Creates the topic if no topic has this name. An existing topic is not changed. For programs that create the
-     * topics that they need at startup.
-     */
+    /** Creates the topic unless it exists. An existing topic is not changed. */
     public TopicDescription createTopicIfAbsent(NewTopic topic) {
         try {
             return createTopic(topic);
@@ -115,14 +112,14 @@ public final class Admin {
         return List.copyOf(all);
     }
 
-    /** Returns a topic, with the offsets and sizes of its partitions. */
+    /** Describes a topic, including the offsets and sizes of its partitions. */
     public TopicDescription describeTopic(String name) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setName(name).build();
         return Wire.topic(brokers.call(Unary.DESCRIBE_TOPIC, request).getTopic());
     }
 
-    /** Deletes a topic and its records permanently. */
+    /** Permanently deletes a topic and its records. */
     public void deleteTopic(String name) {
         brokers.call(
                 Unary.DELETE_TOPIC,
@@ -131,10 +128,10 @@ public final class Admin {
     }
 
     /**
-     * Changes a topic's settings.
+     * Changes a topic's configuration.
      *
-     * @param set keys and their new values
-     * @param reset keys that return to their default
+     * @param set the keys to set, with their new values
+     * @param reset the keys to reset to their defaults
      */
     public TopicDescription alterTopicConfig(String name, Map<String, String> set, Collection<String> reset) {
         AlterTopicConfigRequest request = AlterTopicConfigRequest.newBuilder()
@@ -146,10 +143,10 @@ public final class Admin {
     }
 
     /**
-     * Adds partitions to a topic. Records of a key may be in another partition afterwards. Topics with
-     * work queues that keep the order of each key, cannot get more partitions.
+     * Adds partitions to a topic. Keys may map to different partitions afterwards. Not allowed if the topic has a keyed
+     * work queue.
      *
-     * @param count the number of partitions afterwards
+     * @param count the new total number of partitions
      */
     public TopicDescription addPartitions(String name, int count) {
         AddPartitionsRequest request =
@@ -161,12 +158,12 @@ public final class Admin {
     }
 
     /**
-     * Permanently deletes the records below the given offsets. All offsets are checked before any partition is trimmed.
-     * An offset beyond the end of a partition throws an {@link OffsetOutOfRangeException}. An offset below the start of
-     * a partition has no effect. The call may be repeated.
+     * Permanently deletes the records below the given offsets. All offsets are validated before any partition is
+     * trimmed, and an offset below the log start has no effect. Idempotent.
      *
-     * @param starts by partition number: the first offset to keep
-     * @return the first offset of each partition now
+     * @param starts the first offset to keep, by partition number
+     * @return the new log start offset of each partition
+     * @throws OffsetOutOfRangeException if an offset is above the log end
      */
     public SortedMap<Integer, Long> trimTopic(String name, Map<Integer, Long> starts) {
         TrimTopicRequest.Builder request = TrimTopicRequest.newBuilder().setName(name);
@@ -179,10 +176,7 @@ public final class Admin {
         return begun;
     }
 
-    /**
-     * Returns the brokers, the shards with their replicas, and all health problems. The call takes a second if a broker
-     * does not respond.
-     */
+    /** Describes the brokers, shards, replicas and health of the cluster. Takes a second if a broker is unreachable. */
     public ClusterDescription describeCluster() {
         return Wire.cluster(brokers.call(
                 Unary.DESCRIBE_CLUSTER,
@@ -190,10 +184,10 @@ public final class Admin {
     }
 
     /**
-     * Returns the metrics of the last hour, as measured by the broker that responds.
+     * Returns the responding broker's metrics for the last hour.
      *
-     * @param figures names of metrics, such as {@code group.lag.records}; empty: all
-     * @param of only metrics of these topics, groups or queues; empty: all
+     * @param figures metric names, such as {@code group.lag.records}, or empty for all
+     * @param of the topics, groups or queues to include, or empty for all
      */
     public FigureHistory history(Collection<String> figures, Collection<String> of) {
         ReadHistoryResponse answer = brokers.call(
@@ -212,9 +206,8 @@ public final class Admin {
     }
 
     /**
-     * Compares the replicas of each data shard at one entry of its log. If requested, it also reads everything that the
-     * replicas store. Returns when each shard has a verdict. There is no timeout; an interrupt cancels the
-     * verification.
+     * Compares the replicas of each data shard at the same log index, and optionally reads all their data. Blocks
+     * without a timeout until every shard has a result; an interrupt cancels the verification.
      */
     public void verifyReplicas(Verification.Request request, Verification.Listener listener) {
         try {
@@ -229,13 +222,12 @@ public final class Admin {
     }
 
     /**
-     * Erases all records with this key from a topic, on all replicas. It covers the records that exist when the call
-     * begins. Afterwards no file of any broker contains a byte of them. Other records keep their offsets.
+     * Erases all existing records with this key from the files of all replicas. Other records keep their offsets.
      *
-     * <p>Returns when this is complete. It also returns when only brokers that do not respond have work left: the
-     * receipt names them. There is no timeout. An interrupt ends the wait; the call may be repeated.
+     * <p>Blocks without a timeout until the erasure is complete, or only unreachable brokers remain; the receipt lists
+     * them. An interrupt ends the wait. Idempotent.
      *
-     * @param listener receives the progress from time to time, on the calling thread
+     * @param listener called periodically with the progress, on the calling thread
      */
     public ErasureReceipt eraseKey(String topic, byte[] key, Consumer<ErasureReceipt.Progress> listener) {
         return erase(
@@ -247,8 +239,9 @@ public final class Admin {
     }
 
     /**
-     * Erases one record as {@link #eraseKey} does. Throws {@link OffsetOutOfRangeException} if the offset is not
-     * written yet.
+     * Erases a single record; see {@link #eraseKey}.
+     *
+     * @throws OffsetOutOfRangeException if the offset has not been written yet
      */
     public ErasureReceipt eraseRecord(
             TopicPartition partition, long offset, Consumer<ErasureReceipt.Progress> listener) {
@@ -281,16 +274,15 @@ public final class Admin {
                     Fault.unknown(
                             ErrorCode.UNKNOWN_OUTCOME,
                             "topic/" + request.getTopic(),
-                            "The broker gave no receipt. Erase again."),
+                            "The broker did not return an erasure receipt. Retry the erasure."),
                     null);
         }
         return found;
     }
 
     /**
-     * Assigns an even share of replicas and leaders to a broker that has joined; cancels a drain of this broker.
-     * Returns when the moves are decided; {@link #describeCluster} shows their progress. This call and the broker
-     * changes below may be repeated.
+     * Assigns a broker its share of replicas and leaders, and cancels any drain of it. Returns once the moves are
+     * planned; {@link #describeCluster} shows their progress. Idempotent, like the other broker changes.
      *
      * @return the planned moves
      */
@@ -299,26 +291,33 @@ public final class Admin {
     }
 
     /**
-     * Moves all replicas and leaders off a broker. Throws {@link InvalidRequestException} if the other brokers cannot
-     * take them.
+     * Moves all replicas and leaders off a broker.
+     *
+     * @throws InvalidRequestException if the remaining brokers cannot host them
      */
     public List<ClusterDescription.Move> drainBroker(int broker) {
         return change(BrokerChange.DRAIN, broker, 0);
     }
 
-    /** Replaces a broker, running or failed, with another one in every shard, and drains the replaced broker. */
+    /** Drains a running or failed broker by moving all its replicas to {@code successor}. */
     public List<ClusterDescription.Move> replaceBroker(int broker, int successor) {
         return change(BrokerChange.REPLACE, broker, successor);
     }
 
-    /** Permanently removes a broker from the cluster. Throws {@link InvalidRequestException} while it has replicas. */
+    /**
+     * Permanently removes a broker from the cluster.
+     *
+     * @throws InvalidRequestException if it still hosts replicas
+     */
     public void removeBroker(int broker) {
         change(BrokerChange.REMOVE, broker, 0);
     }
 
     /**
-     * Refuses the certificates of a broker whose validity begins before this time, and ends the connections between
-     * brokers that began with them. Throws {@link InvalidRequestException} while the broker uses such a certificate.
+     * Revokes a broker's certificates with an earlier notBefore time, and closes the inter-broker connections that use
+     * them.
+     *
+     * @throws InvalidRequestException if the broker still uses such a certificate
      */
     public void revokeCertificates(int broker, Instant before) {
         brokers.call(
@@ -331,10 +330,10 @@ public final class Admin {
     }
 
     /**
-     * Completes an upgrade. The cluster then writes the newest formats that all of its brokers support. It does not
-     * accept brokers again that do not support them. Fails if a broker does not respond.
+     * Finalizes an upgrade. The cluster switches to the newest format version that all brokers support, and rejects
+     * older brokers from then on. Fails if a broker is unreachable.
      *
-     * @return the formats, as {@link ClusterDescription#formats}
+     * @return the new format version, as in {@link ClusterDescription#formats}
      */
     public int finalizeFormats() {
         return brokers.call(Unary.FINALIZE_FORMATS, FinalizeFormatsRequest.getDefaultInstance())
@@ -352,7 +351,7 @@ public final class Admin {
                 .toList();
     }
 
-    /** Returns the offset of a position in each partition. */
+    /** Looks up the offset of {@code place} in each partition. */
     public Map<TopicPartition, FoundOffset> offsets(Collection<TopicPartition> partitions, StartAt place) {
         try {
             Map<TopicPartition, FoundOffset> found = new TreeMap<>();
@@ -385,7 +384,7 @@ public final class Admin {
         }
     }
 
-    /** Returns the committed positions of a group on all partitions of a topic, sorted by partition number. */
+    /** Returns a group's committed offsets for all partitions of a topic, sorted by partition. */
     public List<GroupPosition> positions(String group, String topic) {
         return positions.of(group, topic);
     }

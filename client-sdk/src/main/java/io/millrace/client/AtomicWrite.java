@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores records of one topic atomically, all of them or none. It can depend on conditions: the expected ends of
- * partitions, or the position of a group. If several clients decide by what they have read, only one of them succeeds:
+ * Writes records to one topic atomically, conditional on log end offsets or together with a group's offsets. If several
+ * clients write based on the same state, only one succeeds:
  *
  * <pre>{@code
  * TopicPartition account = new TopicPartition("accounts", 3);
@@ -21,10 +21,9 @@ import org.jspecify.annotations.Nullable;
  *         .send();
  * }</pre>
  *
- * <p>All partitions of a write must be in one shard of the cluster; otherwise it is rejected. {@link NewTopic#beside}
- * creates a topic whose partitions are in the same shards as those of another topic. Each write is one request, which
- * is sent immediately. For a stream of records without conditions, use a {@link Producer}. An instance is for one
- * write, by one thread.
+ * <p>All partitions must be in the same shard, or the write is rejected. Use {@link NewTopic#beside} to co-locate two
+ * topics. Each write is a single request without batching; for unconditional writes, use a {@link Producer}. An
+ * instance is single-use and not thread safe.
  */
 public final class AtomicWrite {
     private final AtomicWrites writes;
@@ -39,8 +38,8 @@ public final class AtomicWrite {
     }
 
     /**
-     * Adds a record. A record without partition and key is sent to a partition with a condition, or to one in the shard
-     * of the committed positions.
+     * Adds a record. Without a partition or key, it goes to a partition that has a condition, or to one in the shard of
+     * the committed offsets.
      */
     public AtomicWrite add(ProducerRecord record) {
         of(record.topic());
@@ -49,8 +48,8 @@ public final class AtomicWrite {
     }
 
     /**
-     * Adds a condition: nothing is stored unless this is the next offset of the partition. The write must have a record
-     * for this partition.
+     * Requires the partition's log end offset to equal {@code offset}; otherwise nothing is stored. The write must
+     * include a record for this partition.
      */
     public AtomicWrite ifEndsAt(TopicPartition partition, long offset) {
         if (offset < 0) {
@@ -63,23 +62,23 @@ public final class AtomicWrite {
 
     private void of(String name) {
         if (topic != null && !topic.equals(name)) {
-            throw new IllegalArgumentException("records of " + topic + " and of " + name + " are not written together");
+            throw new IllegalArgumentException(
+                    "an atomic write is limited to one topic, but both " + topic + " and " + name + " were given");
         }
         topic = name;
     }
 
     /**
-     * Commits atomically with the records that {@code handled} is finished: the group's position moves behind these
-     * records. Nothing is stored if another member owns the partition now, or if the records were handled before. So
-     * the results of a record are stored exactly once, whichever process crashes.
+     * Commits the offsets of {@code handled} atomically with the records, for exactly-once processing. Nothing is
+     * stored if another member now owns a partition, or if the records were already processed.
      *
-     * @param consumer reads the partitions for a group, as a member or by a claim
-     * @param handled records that the consumer has returned for some partitions, from the first uncommitted one on,
-     *     without gaps
+     * @param consumer a consumer that has joined a group or claimed partitions
+     * @param handled records returned by the consumer; in each partition they must be contiguous and start at the
+     *     committed offset
      */
     public AtomicWrite commit(Consumer consumer, List<ConsumerRecord> handled) {
         if (reader != null && reader != consumer) {
-            throw new IllegalArgumentException("positions of two consumers are not committed together");
+            throw new IllegalArgumentException("an atomic write can commit the offsets of only one consumer");
         }
         reader = consumer;
         for (ConsumerRecord record : handled) {
@@ -100,16 +99,18 @@ public final class AtomicWrite {
     }
 
     /**
-     * Stores the records. Returns when they are on the disks of a majority of the replicas, and waits at most for the
-     * client's request timeout. The result has the metadata of each record, in the order of the records.
+     * Sends the write and blocks until it is fsynced on a majority of replicas, for at most the client's request
+     * timeout.
      *
-     * @throws ConflictException if a partition ends at another offset; nothing is stored
-     * @throws FencedException if another member reads for the group now; nothing is stored
-     * @throws IndeterminateException if it is unknown whether the records are stored
+     * @return the metadata of each record, in the order added
+     * @throws ConflictException if a log end offset does not match; nothing is stored
+     * @throws FencedException if another member now owns a partition; nothing is stored
+     * @throws IndeterminateException if the outcome is unknown
      */
     public List<RecordMetadata> send() {
         if (ends.isEmpty() && positions.isEmpty()) {
-            throw new IllegalStateException("there is neither a condition nor a position");
+            throw new IllegalStateException(
+                    "an atomic write requires a condition (ifEndsAt) or an offset commit (commit)");
         }
         PublishRequest.Builder request = PublishRequest.newBuilder();
         if (topic != null) {

@@ -93,7 +93,7 @@ final class AtomicWrites {
             throw Fault.unknown(
                             ErrorCode.INTERNAL,
                             "topic/" + at,
-                            response.getResultsCount() + " answers came for " + records.size() + " records")
+                            response.getResultsCount() + " results were returned for " + records.size() + " records")
                     .asException();
         }
         List<RecordMetadata> stored = new ArrayList<>();

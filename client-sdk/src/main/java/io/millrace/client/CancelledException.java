@@ -3,7 +3,7 @@ package io.millrace.client;
 import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
-/** The call was cancelled: by an interrupt, or because the client was closed. */
+/** The call was cancelled because the thread was interrupted or the client was closed. */
 public final class CancelledException extends MillraceException {
     private static final long serialVersionUID = 1L;
 

@@ -1,12 +1,12 @@
 package io.millrace.client;
 
 /**
- * The position of a partition that was claimed for a group.
+ * The result of claiming a partition for a group.
  *
  * @param position the next offset to read
- * @param ownerEpoch fences previous owners: their commits and reads fail from now on
- * @param lostFrom retention has passed the group's position, and the group never read {@code [lostFrom, lostTo)}; both
- *     are equal if nothing was lost
+ * @param ownerEpoch the new owner epoch; fetches and commits with an older one fail
+ * @param lostFrom retention deleted {@code [lostFrom, lostTo)} before the group read it; equal to {@code lostTo} if
+ *     nothing was lost
  */
 public record ClaimedPosition(long position, long ownerEpoch, long logStart, long logEnd, long lostFrom, long lostTo) {
 

@@ -9,27 +9,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of a {@link MillraceClient}. Immutable. They are set with the builder, or by key from properties. Durations
- * in properties are in whole milliseconds. Keys of {@link ProducerConfig} have the prefix {@code producer.}, keys of
- * {@link ConsumerConfig} the prefix {@code consumer.}.
+ * The immutable configuration of a {@link MillraceClient}, created with the builder or from properties. In properties,
+ * durations are in milliseconds, and the keys of {@link ProducerConfig} and {@link ConsumerConfig} have the prefixes
+ * {@code producer.} and {@code consumer.}.
  *
- * @param bootstrap {@code bootstrap}: {@code host:port,host:port}: the brokers that the client asks first; any broker
- *     of the cluster will do
- * @param forward {@code forward}: the client connects to the bootstrap brokers only, and they forward requests to the
- *     leaders; for a client that cannot reach each broker at its advertised address
- * @param clientId {@code client.id}: names the application in the brokers' logs
- * @param requestTimeout {@code request.timeout.millis}: timeout of a whole call of {@link Admin} and similar classes,
- *     retries included
- * @param connectTimeout {@code connect.timeout.millis}: timeout of one attempt to connect
- * @param metadataMaxAge {@code metadata.max.age.millis}: the client refreshes its cached metadata of a topic after this
- *     time
- * @param reconnectBackoff {@code reconnect.backoff.millis}: pause before the first retry of a connection or call; it
+ * @param bootstrap {@code bootstrap}: brokers for the initial connection, as {@code host:port,host:port}; any subset of
+ *     the cluster is sufficient
+ * @param forward {@code forward}: connect only to the bootstrap brokers, which forward requests to the leaders; use
+ *     this if the advertised addresses are unreachable
+ * @param clientId {@code client.id}: identifies the application in broker logs
+ * @param requestTimeout {@code request.timeout.millis}: timeout of a call to {@link Admin} and similar classes,
+ *     including retries
+ * @param connectTimeout {@code connect.timeout.millis}: timeout of a connection attempt
+ * @param metadataMaxAge {@code metadata.max.age.millis}: maximum age of cached topic metadata
+ * @param reconnectBackoff {@code reconnect.backoff.millis}: initial backoff before retrying a connection or call;
  *     doubles with each retry, with jitter
- * @param reconnectBackoffMax {@code reconnect.backoff.max.millis}: maximum of this pause
- * @param token returns the newest token, which proves the client's user; an empty one: the client has no login. The key
- *     {@code token.file} names a file with it, which another program may replace while the client runs
- * @param tls {@code tls} and the keys of {@link TlsConfig}: how the connections are encrypted; null: they are not
- * @param namespace {@code namespace}: the namespace of all names that the client uses; empty: that of its user, else
+ * @param reconnectBackoffMax {@code reconnect.backoff.max.millis}: maximum backoff
+ * @param token supplies the current authentication token, or an empty string for none. The key {@code token.file} reads
+ *     it from a file, which may be replaced while the client runs
+ * @param tls {@code tls} and the keys of {@link TlsConfig}; null for plaintext connections
+ * @param namespace {@code namespace}: the namespace to use; if empty, the user's default namespace, or else
  *     {@code default}
  */
 public record ClientConfig(
@@ -50,7 +49,7 @@ public record ClientConfig(
     public ClientConfig {
         if (!namespace.matches("[a-zA-Z0-9._-]{0,63}")) {
             throw new IllegalArgumentException(
-                    "namespace: a name has at most 63 of the characters a-z A-Z 0-9 . _ -, not '" + namespace + "'");
+                    "namespace must be at most 63 characters from a-z A-Z 0-9 . _ -, not '" + namespace + "'");
         }
         var unused = BrokerAddress.parseList(bootstrap);
         Settings.within("request.timeout.millis", requestTimeout, Duration.ofMillis(1), Duration.ofHours(1));
@@ -61,7 +60,7 @@ public record ClientConfig(
                 "reconnect.backoff.max.millis", reconnectBackoffMax, Duration.ofMillis(1), Duration.ofMinutes(10));
     }
 
-    /** Creates settings without a token, TLS and a namespace. */
+    /** Creates a configuration without a token, TLS or a namespace. */
     public ClientConfig(
             String bootstrap,
             boolean forward,
@@ -93,7 +92,7 @@ public record ClientConfig(
         return new Builder();
     }
 
-    /** Reads settings by key. Throws {@link IllegalArgumentException} for an unknown key or an invalid value. */
+    /** Parses properties. Throws {@link IllegalArgumentException} for an unknown key or an invalid value. */
     public static ClientConfig fromProperties(Map<String, String> properties) {
         Settings settings = new Settings(properties);
         Builder builder = builder();
@@ -102,7 +101,7 @@ public record ClientConfig(
         return builder.build();
     }
 
-    /** Returns a builder that is initialized with these settings. */
+    /** Returns a builder initialized with this configuration. */
     public Builder toBuilder() {
         Builder builder = new Builder();
         builder.bootstrap = bootstrap;
@@ -121,18 +120,18 @@ public record ClientConfig(
         return builder;
     }
 
-    /** Returns the address and the name of the client, without the token. */
+    /** Returns the bootstrap brokers and the client id. The token is omitted. */
     @Override
     public String toString() {
         return "ClientConfig[bootstrap=" + bootstrap + ", clientId=" + clientId + "]";
     }
 
-    /** Returns the default settings for a cluster with these bootstrap brokers: {@code host:port,host:port}. */
+    /** Returns the default configuration for these bootstrap brokers: {@code host:port,host:port}. */
     public static ClientConfig of(String bootstrap) {
         return builder().bootstrap(bootstrap).build();
     }
 
-    /** Builds a {@link ClientConfig}. A setting that is not set keeps its default. Not thread safe. */
+    /** Builds a {@link ClientConfig}, starting from the defaults. Not thread safe. */
     public static final class Builder {
         private String bootstrap = "";
         private boolean forward;
@@ -200,22 +199,22 @@ public record ClientConfig(
             return this;
         }
 
-        /** Sets the token with which the client proves its user: {@code mlr_...}. */
+        /** Sets the authentication token ({@code mlr_...}). */
         public Builder token(String value) {
             this.token = new TokenSource.Fixed(value.trim());
             return this;
         }
 
         /**
-         * Sets a source of tokens that expire, such as those of an identity provider. The client asks it each second, so it
-         * must return at once, and return a new token before the present one expires. Streams continue with the new token.
+         * Sets a supplier of expiring tokens, such as those of an identity provider. It is called every second, must
+         * not block, and must return a new token before the current one expires. Open streams switch to the new token.
          */
         public Builder token(Supplier<String> source) {
             this.token = source;
             return this;
         }
 
-        /** Sets a file with the token, which another program may replace while the client runs. */
+        /** Reads the token from a file, which may be replaced while the client runs. */
         public Builder tokenFile(Path file) {
             TokenSource.OfFile source = new TokenSource.OfFile(file);
             try {
@@ -226,13 +225,13 @@ public record ClientConfig(
             return token(source);
         }
 
-        /** Makes all connections use TLS; null: none does. */
+        /** Enables TLS for all connections, or disables it if null. */
         public Builder tls(@Nullable TlsConfig value) {
             this.tls = value;
             return this;
         }
 
-        /** Sets the namespace of all topics, groups and queues that the client names. An administrator creates it. */
+        /** Sets the namespace of the client's topics, groups and queues. An administrator must have created it. */
         public Builder namespace(String value) {
             this.namespace = value;
             return this;

@@ -5,17 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of the cluster, as a broker knows it.
+ * The state of the cluster as seen by one broker.
  *
- * @param id 32 hexadecimal digits
- * @param moves shards whose replicas are not at their assigned brokers yet
- * @param problems health problems, one sentence each; empty: the cluster is healthy
- * @param version version of the broker that responded
- * @param protocol version of the wire protocol
- * @param formats version of the formats that the cluster writes. Brokers may support newer ones, and write them after
- *     {@link Admin#finalizeFormats}
- * @param now the time of the response, by the clock of the broker that responded; null: the broker is too old to send
- *     it
+ * @param id the cluster id, as 32 hexadecimal digits
+ * @param moves running and pending replica moves
+ * @param problems one message per health problem; empty if the cluster is healthy
+ * @param version the software version of the responding broker
+ * @param protocol the wire protocol version
+ * @param formats the format version that the cluster writes; see {@link Admin#finalizeFormats}
+ * @param now the current time on the responding broker; null for older brokers
  */
 public record ClusterDescription(
         String id,
@@ -35,11 +33,11 @@ public record ClusterDescription(
     }
 
     /**
-     * A shard whose replicas must move to other brokers.
+     * A move of a shard's replicas to other brokers.
      *
-     * @param from brokers that will lose their replica
-     * @param to brokers that will receive one
-     * @param state the current step, or why the move waits
+     * @param from brokers whose replica will be removed
+     * @param to brokers that will receive a replica
+     * @param state the current step, or the reason why the move is waiting
      * @param waits whether the move is waiting
      */
     public record Move(int shard, List<Integer> from, List<Integer> to, String state, boolean waits) {
@@ -50,16 +48,15 @@ public record ClusterDescription(
     }
 
     /**
-     * A broker and its address for clients.
+     * A broker and its advertised address.
      *
-     * @param state {@code active}, {@code draining} or {@code removed}; empty: the broker that responded is too old to
-     *     send it
-     * @param reachable whether the broker that responded has recently received a message from it
-     * @param version version of its build; empty: it does not respond
-     * @param formats the newest formats that it supports; 0: it does not respond
-     * @param kafka addresses that clients of Apache Kafka are told, as {@code host:port}
-     * @param security what the broker required of connections when it started last, as its setting {@code security}:
-     *     {@code off}, {@code brokers} or {@code on}; empty: the broker that responded is too old to send it
+     * @param state {@code active}, {@code draining} or {@code removed}; empty if an older broker responded
+     * @param reachable whether the responding broker has recently received a message from it
+     * @param version its software version; empty if it is unreachable
+     * @param formats the newest format version that it supports; 0 if it is unreachable
+     * @param kafka the addresses advertised to Kafka clients, as {@code host:port}
+     * @param security its {@code security} setting at its last startup: {@code off}, {@code brokers} or {@code on};
+     *     empty if an older broker responded
      */
     public record Broker(
             int id,
@@ -76,7 +73,7 @@ public record ClusterDescription(
             kafka = List.copyOf(kafka);
         }
 
-        /** A broker without addresses for clients of Apache Kafka. */
+        /** Creates a broker description without Kafka addresses. */
         public Broker(
                 int id,
                 String host,
@@ -91,11 +88,11 @@ public record ClusterDescription(
     }
 
     /**
-     * A Raft group.
+     * A shard, which is one Raft group.
      *
      * @param kind {@code metadata} or {@code data}
-     * @param leader a broker's id; -1: unknown
-     * @param replicas the first one is the preferred leader
+     * @param leader the leader's broker id, or -1 if unknown
+     * @param replicas the replicas, preferred leader first
      */
     public record Shard(int id, String kind, int leader, long term, long appliedIndex, List<Replica> replicas) {
         public Shard {
@@ -106,9 +103,9 @@ public record ClusterDescription(
     /**
      * A replica of a shard.
      *
-     * @param appliedIndex index of the last entry that it has applied; -1: unknown
-     * @param lag number of entries that the leader has applied and this replica has not
-     * @param problem why it is not in use; empty: it is
+     * @param appliedIndex the index of the last applied entry, or -1 if unknown
+     * @param lag the number of entries by which it is behind the leader
+     * @param problem why the replica is offline; empty if it is online
      */
     public record Replica(int broker, long appliedIndex, long lag, String problem) {}
 }

@@ -6,23 +6,23 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
 /**
- * Converts between values of the application and the bytes of a record's key or value. A {@code null} key or value
- * stays {@code null} and is never passed to a codec. Several threads use a codec at the same time.
+ * Serializes and deserializes record keys or values. A {@code null} key or value is never passed to a codec.
+ * Implementations must be thread safe.
  *
- * <p>The packages {@code io.millrace.client.json} and {@code io.millrace.client.protobuf} have more codecs.
+ * <p>See {@code io.millrace.client.json} and {@code io.millrace.client.protobuf} for more codecs.
  */
 public interface Codec<T> {
     byte[] encode(T value);
 
-    /** @throws RuntimeException if the bytes are not a result of {@link #encode} */
+    /** Deserializes a key or value. Throws a {@link RuntimeException} if the bytes are malformed. */
     T decode(byte[] bytes);
 
-    /** Returns a codec that passes the byte array through without a copy. */
+    /** Returns a codec that passes byte arrays through without copying. */
     static Codec<byte[]> bytes() {
         return of(bytes -> bytes, bytes -> bytes);
     }
 
-    /** Returns a codec for UTF-8 text. It rejects invalid UTF-8 and does not replace it. */
+    /** Returns a codec for UTF-8 strings. Decoding fails on malformed input. */
     static Codec<String> utf8() {
         return of(text -> text.getBytes(StandardCharsets.UTF_8), bytes -> {
             try {
@@ -31,12 +31,12 @@ public interface Codec<T> {
                         .decode(ByteBuffer.wrap(bytes))
                         .toString();
             } catch (CharacterCodingException e) {
-                throw new IllegalArgumentException("this is not UTF-8", e);
+                throw new IllegalArgumentException("the data is not valid UTF-8", e);
             }
         });
     }
 
-    /** Returns a codec that consists of these two functions. */
+    /** Creates a codec from two functions. */
     static <T> Codec<T> of(Function<T, byte[]> encode, Function<byte[], T> decode) {
         return new Codec<>() {
             @Override

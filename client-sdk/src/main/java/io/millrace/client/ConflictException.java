@@ -4,8 +4,8 @@ import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partition does not end at the expected offset, because another client has written first. Nothing was written.
- * Read the records that were appended since, and decide again.
+ * A conditional write failed because another client appended to the partition first. Nothing was written. Read the new
+ * records before retrying.
  */
 public final class ConflictException extends MillraceException {
     private static final long serialVersionUID = 1L;
@@ -17,7 +17,7 @@ public final class ConflictException extends MillraceException {
         this.end = fault.detail() instanceof Fault.OffsetRange range ? range.logEnd() : -1;
     }
 
-    /** Returns the end of the partition; -1: unknown. */
+    /** Returns the actual log end offset, or -1 if unknown. */
     public long end() {
         return end;
     }

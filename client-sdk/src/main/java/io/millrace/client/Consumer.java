@@ -31,12 +31,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads records by offset, standalone or from the committed position of a group. Only one thread at a time may use it,
- * except for {@link #wakeup}, which any thread may call. The consumer fetches records ahead of {@link #poll}, within a
- * limit in bytes.
+ * Reads records from partitions, either standalone or as part of a group. Not thread safe, except for {@link #wakeup}.
+ * Records are prefetched up to a size limit.
  *
- * <p>Reading begins at the start of a partition unless a seek or a claim sets another position. The consumer never
- * skips records by itself. If it cannot read a record, {@link #poll} throws, and throws again until the caller seeks.
+ * <p>Reading starts at the log start unless a seek or a claim sets another position. The consumer never skips records:
+ * if one cannot be read, {@link #poll} keeps throwing until the caller seeks past it.
  */
 public final class Consumer implements AutoCloseable {
     private final ClusterView cluster;
@@ -93,10 +92,10 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Assigns these partitions to this consumer, and no others. Partitions that were assigned before keep their
-     * position. Claims end.
+     * Manually assigns these partitions, replacing the previous assignment and any claims. Partitions that remain
+     * assigned keep their position.
      *
-     * @throws InvalidRequestException if a topic or partition is unknown
+     * @throws InvalidRequestException if a topic or partition does not exist
      */
     public void assign(Collection<TopicPartition> partitions) {
         check(partitions);
@@ -116,7 +115,7 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /** Assigns all partitions that the topic has now to this consumer, and no others. */
+    /** Manually assigns all current partitions of the topic, replacing the previous assignment. */
     public void assign(String topic) {
         assign(partitionsOf(topic));
     }
@@ -135,7 +134,8 @@ public final class Consumer implements AutoCloseable {
                         Fault.of(
                                 ErrorCode.UNKNOWN_PARTITION,
                                 "topic/" + each,
-                                "the topic has the partitions 0 to " + (image.partitionCount() - 1)),
+                                "the partition does not exist; the topic has partitions 0 to "
+                                        + (image.partitionCount() - 1)),
                         null);
             }
         }
@@ -154,8 +154,7 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Sets the position of a partition. The next {@link #poll} begins with the record at this offset or, if there is
-     * none, with the first record after it.
+     * Sets the position of a partition. The next {@link #poll} starts with the first record at or after this offset.
      */
     public void seek(TopicPartition partition, long offset) {
         if (offset < 0) {
@@ -173,21 +172,18 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /** Seeks to the first record whose timestamp is at or after the instant; if there is none, to the end. */
+    /** Seeks to the first record with a timestamp at or after the instant, or to the log end if there is none. */
     public void seekToTime(TopicPartition partition, Instant instant) {
         requireAssigned(partition);
         seekTo(List.of(partition), StartAt.time(instant));
     }
 
-    /** Seeks to the first record that can be read. An empty collection means all assigned partitions. */
+    /** Seeks to the log start offset. An empty collection means all assigned partitions. */
     public void seekToStart(Collection<TopicPartition> partitions) {
         seekTo(partitions.isEmpty() ? Set.copyOf(assigned) : partitions, StartAt.start());
     }
 
-    /**
-     * Seeks to the offset after the last record that can be read now. An empty collection means all assigned
-     * partitions.
-     */
+    /** Seeks to the current log end offset. An empty collection means all assigned partitions. */
     public void seekToEnd(Collection<TopicPartition> partitions) {
         seekTo(partitions.isEmpty() ? Set.copyOf(assigned) : partitions, StartAt.end());
     }
@@ -199,7 +195,7 @@ public final class Consumer implements AutoCloseable {
 
     private void requireAssigned(TopicPartition partition) {
         if (!assigned.contains(partition)) {
-            throw new IllegalArgumentException(partition + " is not assigned");
+            throw new IllegalArgumentException(partition + " is not assigned to this consumer");
         }
     }
 
@@ -217,16 +213,15 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Returns the next records; the records of each partition are in offset order. Waits up to the timeout if no
-     * records are available. The result is empty if the timeout has passed or {@link #wakeup} was called. While the
-     * brokers are unreachable, the consumer keeps retrying and returns no records; {@link #trouble} returns the cause.
+     * Returns the next records, in offset order within each partition. Blocks until records are available, the timeout
+     * expires or {@link #wakeup} is called. While brokers are unreachable, the consumer retries and returns no records;
+     * {@link #trouble} reports the cause.
      *
-     * @throws RetriableException if a partition could not be read for {@code trouble.timeout.millis}; the next poll
+     * @throws RetriableException if a partition has been unreadable for {@code trouble.timeout.millis}; the next poll
      *     retries
-     * @throws OffsetOutOfRangeException if the position cannot be read any more
-     * @throws CorruptDataException if stored records are damaged; the exception has the offset at which reading can
-     *     resume
-     * @throws FencedException if another member has claimed a partition since
+     * @throws OffsetOutOfRangeException if the position is no longer in the log
+     * @throws CorruptDataException if stored records are corrupt; it contains the offset at which to resume
+     * @throws FencedException if another consumer has claimed a partition
      */
     public List<ConsumerRecord> poll(Duration timeout) {
         PollingMember present = member;
@@ -235,7 +230,7 @@ public final class Consumer implements AutoCloseable {
                 : present.poll(timeout, config.maxPollRecords());
     }
 
-    /** Returns the next records as {@link #poll(Duration)} does, with typed keys and values. */
+    /** Like {@link #poll(Duration)}, with deserialized keys and values. */
     public <K, V> List<TypedRecord<K, V>> poll(Duration timeout, Codec<K> keys, Codec<V> values) {
         return poll(timeout).stream()
                 .map(each -> new TypedRecord<>(each, keys, values))
@@ -269,7 +264,7 @@ public final class Consumer implements AutoCloseable {
         return converted;
     }
 
-    /** Makes a waiting {@link #poll}, or else the next one, return at once. Any thread may call it. */
+    /** Makes the current or next {@link #poll} return immediately. May be called from any thread. */
     public void wakeup() {
         wokenUp.set(true);
         session.wakeup();
@@ -303,10 +298,7 @@ public final class Consumer implements AutoCloseable {
         partitions.forEach(each -> session.pause(id(each), on));
     }
 
-    /**
-     * Returns why a partition delivers no records now, if the cause may be temporary: an unreachable broker, or a shard
-     * without a leader.
-     */
+    /** Returns the transient error that currently stalls a partition, such as an unreachable broker or no leader. */
     public Optional<MillraceException> trouble(TopicPartition partition) {
         requireAssigned(partition);
         if (unresolved.contains(partition)) {
@@ -315,12 +307,12 @@ public final class Consumer implements AutoCloseable {
         return Optional.ofNullable(session.trouble(id(partition))).map(fault -> Failures.of(fault, null));
     }
 
-    /** Returns the first offset of each partition that can be read. */
+    /** Returns the log start offset of each partition. */
     public Map<TopicPartition, Long> startOffsets(Collection<TopicPartition> partitions) {
         return offsets(partitions, StartAt.start());
     }
 
-    /** Returns the end of each partition: one above the last offset that can be read now. */
+    /** Returns the log end offset of each partition: the last readable offset plus one. */
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         return offsets(partitions, StartAt.end());
     }
@@ -337,8 +329,8 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Returns the number of offsets between the position and the end of each partition; never negative. The ends are
-     * those of the brokers' last responses; if there is none for a partition, the consumer requests its end now.
+     * Returns the lag of each partition: the log end offset minus the position, and never negative. Uses the log end
+     * from the last fetch response, or queries the broker if there was none.
      */
     public Map<TopicPartition, Long> lag() {
         resolve();
@@ -359,10 +351,9 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Claims partitions for a group, fences their previous owners, and reads these partitions and no others. Reading
-     * begins at the group's committed positions, or at {@code start} if the group has none. If retention has deleted
-     * records after a committed position, the result contains the lost range, and reading resumes at the offset that
-     * the broker returns.
+     * Claims partitions for a group, fencing their previous owners and replacing this consumer's assignment. Reading
+     * starts at the group's committed offsets, or at {@code start} if there are none. If retention has deleted unread
+     * records, the result contains the lost range and reading resumes at the offset that the broker returns.
      */
     public Map<TopicPartition, ClaimedPosition> claim(
             String ofGroup, Collection<TopicPartition> partitions, StartAt start) {
@@ -407,18 +398,15 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Joins a group, which distributes the partitions of these topics among its members. This consumer then reads the
-     * partitions that the group assigns to it, and no others.
+     * Joins a group and subscribes to these topics. The group's assignment replaces the previous one.
      *
-     * <p>Partitions are assigned and revoked during {@link #poll}, so the application must call it repeatedly. Each
-     * call confirms that all records returned before are finished. Their positions are committed every second, and
-     * before a partition moves to another member. There is no limit on the time between two calls: a member loses no
-     * partition because of it.
+     * <p>Partitions are assigned and revoked inside {@link #poll}, so call it regularly. Each call marks all previously
+     * returned records as processed. Their offsets are committed every second and before a partition is reassigned.
+     * There is no maximum poll interval: a slow member keeps its partitions.
      *
-     * <p>{@link #close} leaves the group. It does not commit the records that the last poll returned; {@link #commit}
-     * does.
+     * <p>{@link #close} leaves the group without committing the records of the last poll; call {@link #commit} first.
      *
-     * @param start where reading begins if the group has no positions yet
+     * @param start where to start if the group has no committed offsets
      */
     public void join(String ofGroup, StartAt start, String topic, String... more) {
         List<String> topics = new ArrayList<>(List.of(more));
@@ -443,8 +431,8 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Commits the positions after all records that {@link #poll} has returned, for all claimed partitions. Returns when
-     * they are on the disks of a majority of the replicas.
+     * Commits the offsets of all records returned by {@link #poll}, for all claimed partitions. Blocks until the commit
+     * is fsynced on a majority of replicas.
      */
     public void commit() {
         Map<TopicPartition, Positions.Commit> commits = new LinkedHashMap<>();
@@ -458,7 +446,7 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /** Commits these positions: for each partition the next offset to read. The partitions must be claimed. */
+    /** Commits the given offsets, each the next offset to read. The partitions must be claimed. */
     public void commit(Map<TopicPartition, Long> next) {
         String ofGroup = requireGroup();
         Map<TopicPartition, Positions.Commit> commits = new LinkedHashMap<>();
@@ -471,7 +459,7 @@ public final class Consumer implements AutoCloseable {
     long ownerEpoch(TopicPartition partition) {
         Long epoch = ownerEpochs.get(partition);
         if (epoch == null) {
-            throw new IllegalArgumentException(partition + " is not claimed");
+            throw new IllegalArgumentException(partition + " is not claimed by this consumer");
         }
         return epoch;
     }
@@ -492,7 +480,7 @@ public final class Consumer implements AutoCloseable {
     String requireGroup() {
         String present = group;
         if (present == null) {
-            throw new IllegalStateException("nothing is claimed for a group");
+            throw new IllegalStateException("the consumer has no group; call join or claim first");
         }
         return present;
     }
@@ -505,7 +493,7 @@ public final class Consumer implements AutoCloseable {
         return partitions.stream().map(Consumer::id).collect(Collectors.toSet());
     }
 
-    /** Stops fetching and leaves the group. Does not commit the records that the last poll returned. */
+    /** Stops fetching and leaves the group, without committing the records of the last poll. */
     @Override
     public void close() {
         leave();

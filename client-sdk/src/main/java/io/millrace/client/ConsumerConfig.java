@@ -4,23 +4,23 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Settings of a {@link Consumer}. Immutable. They are set with the builder, or by key from properties. Durations in
- * properties are in whole milliseconds.
+ * The immutable configuration of a {@link Consumer}, created with the builder or from properties. In properties,
+ * durations are in milliseconds.
  *
- * @param prefetchBytes {@code prefetch.bytes}: maximum size of the records that are fetched ahead and that
- *     {@link Consumer#poll} has not returned yet. Default: 32 MiB, or an eighth of the heap if that is less
- * @param fetchBytes {@code fetch.bytes}: maximum size of one response; a larger batch is sent in a response of its own
- * @param partitionFetchBytes {@code partition.fetch.bytes}: maximum size of the records of one partition in one
- *     response
- * @param minBytes {@code min.bytes}: the broker responds when this much is available, or after {@code max.wait.millis}
- * @param maxWait {@code max.wait.millis}: how long the broker holds a request for which it has no records
- * @param requestTimeout {@code request.timeout.millis}: the connection counts as broken when a response takes longer
+ * @param prefetchBytes {@code prefetch.bytes}: maximum size of prefetched records. Default: 32 MiB or an eighth of the
+ *     heap, whichever is less
+ * @param fetchBytes {@code fetch.bytes}: maximum size of a response; a larger batch is returned on its own
+ * @param partitionFetchBytes {@code partition.fetch.bytes}: maximum bytes per partition in a response
+ * @param minBytes {@code min.bytes}: the broker responds once this much data is available, or after
+ *     {@code max.wait.millis}
+ * @param maxWait {@code max.wait.millis}: maximum time that the broker waits for records
+ * @param requestTimeout {@code request.timeout.millis}: the connection is considered broken if a response takes longer
  *     than this plus {@code max.wait.millis}
- * @param maxPollRecords {@code max.poll.records}: maximum number of records that one {@link Consumer#poll} returns
- * @param outOfRange {@code out.of.range}: what the consumer does when retention has deleted the records at its position
- * @param troubleTimeout {@code trouble.timeout.millis}: {@link Consumer#poll} throws when a partition could not be read
- *     for this long; 0: it never throws for this reason, and {@link Consumer#trouble} returns the cause
- * @param isolation {@code isolation}: whether the consumer returns records of open and aborted transactions
+ * @param maxPollRecords {@code max.poll.records}: maximum number of records returned by one {@link Consumer#poll}
+ * @param outOfRange {@code out.of.range}: what to do when retention has deleted the records at the position
+ * @param troubleTimeout {@code trouble.timeout.millis}: {@link Consumer#poll} throws once a partition has been
+ *     unreadable for this long; 0 disables this, and {@link Consumer#trouble} reports the cause
+ * @param isolation {@code isolation}: whether records of open and aborted transactions are returned
  */
 public record ConsumerConfig(
         long prefetchBytes,
@@ -49,12 +49,12 @@ public record ConsumerConfig(
         return new Builder();
     }
 
-    /** Returns the default settings. */
+    /** Returns the default configuration. */
     public static ConsumerConfig defaults() {
         return builder().build();
     }
 
-    /** Reads settings by key. Throws {@link IllegalArgumentException} for an unknown key or an invalid value. */
+    /** Parses properties. Throws {@link IllegalArgumentException} for an unknown key or an invalid value. */
     public static ConsumerConfig fromProperties(Map<String, String> properties) {
         Settings settings = new Settings(properties);
         Builder builder = builder();
@@ -63,7 +63,7 @@ public record ConsumerConfig(
         return builder.build();
     }
 
-    /** Returns a builder that is initialized with these settings. */
+    /** Returns a builder initialized with this configuration. */
     public Builder toBuilder() {
         Builder builder = new Builder();
         builder.prefetchBytes = prefetchBytes;
@@ -79,17 +79,17 @@ public record ConsumerConfig(
         return builder;
     }
 
-    /** What the consumer does when its position cannot be read any more. */
+    /** What the consumer does when its position is out of range. */
     public enum OutOfRange {
         /** {@link Consumer#poll} throws {@link OffsetOutOfRangeException} until the caller seeks. */
         FAIL,
-        /** Resumes at the first offset that can be read, and logs the loss. */
+        /** Resets to the log start and logs the skipped range. */
         START,
-        /** Resumes at the end of the partition, and logs the loss. */
+        /** Resets to the log end and logs the skipped range. */
         END
     }
 
-    /** Which records of transactions the consumer returns. */
+    /** The transaction isolation level. */
     public enum Isolation {
         READ_UNCOMMITTED,
         READ_COMMITTED
@@ -99,7 +99,7 @@ public record ConsumerConfig(
         return Math.max(1L << 20, Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 8));
     }
 
-    /** Builds a {@link ConsumerConfig}. A setting that is not set keeps its default. Not thread safe. */
+    /** Builds a {@link ConsumerConfig}, starting from the defaults. Not thread safe. */
     public static final class Builder {
         private long prefetchBytes = defaultPrefetchBytes();
         private int fetchBytes = 4 << 20;

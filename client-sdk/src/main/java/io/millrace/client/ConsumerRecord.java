@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that a consumer has read. The arrays belong to the caller.
+ * A record returned by a consumer. The caller owns the arrays.
  *
  * @param timestampMillis milliseconds since the epoch
  * @param leaderEpoch the epoch of the leader that appended the record

@@ -4,8 +4,8 @@ import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stored records do not match their checksum. The consumer keeps its position; {@code seek(partition, resumeAt())}
- * resumes after the damaged records.
+ * Stored records failed their checksum. The consumer keeps its position; call {@code seek(partition, resumeAt())} to
+ * skip the corrupt records.
  */
 public final class CorruptDataException extends MillraceException {
     private static final long serialVersionUID = 1L;
@@ -21,9 +21,7 @@ public final class CorruptDataException extends MillraceException {
         this.corruptTo = range.to();
     }
 
-    /**
-     * Returns the start of the damaged range: the offsets {@code [corruptFrom, resumeAt)} cannot be read; -1: unknown.
-     */
+    /** Returns the start of the unreadable range {@code [corruptFrom, resumeAt)}, or -1 if unknown. */
     public long corruptFrom() {
         return corruptFrom;
     }

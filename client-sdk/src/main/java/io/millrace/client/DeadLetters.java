@@ -26,7 +26,7 @@ record DeadLetters(Producer producer, String topic) implements PoisonPolicy {
                         .withHeaders(headers))
                 .get();
         LOG.warn(
-                "{}: offset {} failed {} times and is a dead letter now, {}/{} offset {}",
+                "Record in {} at offset {} failed {} times and was dead-lettered to {}/{} at offset {}",
                 record.topicPartition(),
                 record.offset(),
                 attempts,

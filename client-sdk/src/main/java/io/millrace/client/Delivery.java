@@ -5,9 +5,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that a reactive stream has delivered to the application: see {@link SubscriptionBuilder#publish}. The next
- * record of its key is delivered when this one is finished. Thread safe; only the first call of {@link #finish} or
- * {@link #fail} has an effect.
+ * A record delivered by a reactive stream; see {@link SubscriptionBuilder#publish}. The next record with the same key
+ * is delivered once this one is finished. Thread safe; only the first call to {@link #finish} or {@link #fail} has an
+ * effect.
  */
 public final class Delivery {
     private final Settling settling;
@@ -23,12 +23,12 @@ public final class Delivery {
         return item.record();
     }
 
-    /** Marks the record as finished: the group's position may pass it. */
+    /** Marks the record as processed, so that its offset can be committed. */
     public void finish() {
         end(null);
     }
 
-    /** Marks the record as failed: it is delivered again after a pause, up to the configured number of attempts. */
+    /** Marks the record as failed. It is redelivered after a backoff, up to the configured number of attempts. */
     public void fail(Throwable why) {
         end(why);
     }

@@ -1,19 +1,19 @@
 package io.millrace.client;
 
 /**
- * Why records of a partition are not delivered to a group.
+ * The delivery status of a group's partition.
  *
- * @param member the member that causes it; empty: none
- * @param sinceMillis how long this has been the case; -1: unknown
+ * @param member the member concerned, or empty
+ * @param sinceMillis how long the partition has had this status, or -1 if unknown
  * @param records the number of records that the member is processing
- * @param message the reason as a sentence
+ * @param message a human-readable description
  */
 public record DeliveryReason(
         TopicPartition topicPartition, Kind kind, String member, long sinceMillis, long records, String message) {
 
-    /** The reason; if several apply, it is the first of these constants that does. */
+    /** The delivery status. The first constant that applies is reported. */
     public enum Kind {
-        /** The leader of the partition does not respond, or the group has no position on it yet. */
+        /** The partition's leader is not responding, or the group's offset is not initialized yet. */
         UNAVAILABLE,
         /** The group has read all records. */
         CAUGHT_UP,
@@ -22,21 +22,21 @@ public record DeliveryReason(
         /** No member subscribes to the topic. */
         NOT_SUBSCRIBED,
         BEING_ASSIGNED,
-        /** The stream between the owner and the coordinator is broken. */
+        /** The owner is disconnected from the coordinator. */
         OWNER_AWAY,
-        /** The owner must release the partition, and has not finished its records. */
+        /** The partition was revoked, and the owner is still processing its records. */
         BEING_RELEASED,
         /** The owner has not claimed the partition yet. */
         NOT_CLAIMED,
         /** The owner is processing records. */
         IN_HAND,
-        /** The owner reports no records in processing, and does not commit. */
+        /** The owner reports no records in progress and is not committing. */
         OWNER_IDLE,
-        /** There is no problem: the owner reads and commits. */
+        /** The owner is reading and committing normally. */
         DELIVERING,
-        /** A reason that this version of the client does not know; the message describes it. */
+        /** A status unknown to this client version; see the message. */
         OTHER,
-        /** The owner is a Kafka client, and the group has no commit yet. This precedes {@link #CAUGHT_UP}. */
+        /** The owner is a Kafka client that has not committed yet. Takes precedence over {@link #CAUGHT_UP}. */
         NO_COMMIT
     }
 }

@@ -100,7 +100,7 @@ final class Emitter implements Flow.Subscription {
                 subscriber.onNext(new Delivery(settling, next));
             }
         } catch (RuntimeException e) {
-            LOG.error("A subscriber has thrown, which it must not: it gets no more", e);
+            LOG.error("A reactive subscriber threw an exception; cancelling its subscription", e);
             cancel();
         }
         tellEnd(from.awaitOutcome());
@@ -165,7 +165,7 @@ final class Emitter implements Flow.Subscription {
         lock.lock();
         try {
             if (count <= 0) {
-                misuse = new IllegalArgumentException("a subscriber must ask for 1 or more, not " + count);
+                misuse = new IllegalArgumentException("the number of requested items must be positive, not " + count);
                 stop();
             } else {
                 demand = demand + count < 0 ? Long.MAX_VALUE : demand + count;

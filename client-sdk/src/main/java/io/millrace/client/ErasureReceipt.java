@@ -17,19 +17,19 @@ public record ErasureReceipt(List<Partition> partitions, List<Replica> replicas)
     }
 
     /**
-     * What was erased from a partition.
+     * The records erased from a partition.
      *
-     * @param logEnd records from this offset on were appended later, and were not searched
-     * @param bytes size of the erased records, as stored
+     * @param logEnd the end of the searched range; later records were not searched
+     * @param bytes the stored size of the erased records
      */
     public record Partition(int number, long logEnd, long records, long bytes) {}
 
     /**
-     * A replica that had the records on its disk.
+     * A replica that stored the records.
      *
-     * @param cleanAt when no file of the replica contained a byte of them any more, by the clock of the broker that
-     *     responded; null: not known yet
-     * @param problem why the replica is not clean; empty: it is clean
+     * @param cleanAt when its files were confirmed free of the records, by the responding broker's clock; null if not
+     *     confirmed yet
+     * @param problem why the erasure is not confirmed; empty if it is confirmed
      */
     public record Replica(int broker, int shard, @Nullable Instant cleanAt, String problem) {}
 
@@ -41,7 +41,7 @@ public record ErasureReceipt(List<Partition> partitions, List<Replica> replicas)
         return partitions.stream().mapToLong(Partition::records).sum();
     }
 
-    /** Returns whether no replica contains a byte of the records any more. */
+    /** Returns whether the erasure is confirmed on all replicas. */
     public boolean isComplete() {
         return replicas.stream().allMatch(replica -> replica.cleanAt() != null);
     }

@@ -4,8 +4,8 @@ import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another client has taken over: a member has claimed the partition, or a newer instance of the producer has started.
- * Stop working on it.
+ * This client was fenced: another consumer has claimed the partition, or a newer instance of the producer has started.
+ * Stop using the partition or producer.
  */
 public final class FencedException extends MillraceException {
     private static final long serialVersionUID = 1L;
@@ -20,12 +20,12 @@ public final class FencedException extends MillraceException {
         this.owner = known.owner();
     }
 
-    /** Returns the epoch of the current owner; -1: unknown. */
+    /** Returns the epoch of the current owner, or -1 if unknown. */
     public long ownerEpoch() {
         return ownerEpoch;
     }
 
-    /** Returns the member id of the current owner, in hexadecimal; empty: unknown. */
+    /** Returns the current owner's member id in hexadecimal, or an empty string if unknown. */
     public String owner() {
         return owner;
     }

@@ -5,11 +5,11 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Metrics that a broker has measured in the last hour. Immutable.
+ * A broker's metrics for the last hour. Immutable.
  *
- * @param broker the broker that measured them
- * @param newest when the last value of each metric was taken; the epoch: there is none yet
- * @param step interval between two values
+ * @param broker the broker's id
+ * @param newest the time of the latest sample, or {@link Instant#EPOCH} if there is none
+ * @param step the sampling interval
  */
 public record FigureHistory(int broker, Instant newest, Duration step, List<Series> series) {
     public FigureHistory {
@@ -17,11 +17,11 @@ public record FigureHistory(int broker, Instant newest, Duration step, List<Seri
     }
 
     /**
-     * The values of one metric.
+     * The samples of one metric.
      *
-     * @param figure name of the metric, which ends with its unit, such as {@code group.lag.records}
-     * @param of a topic, group or queue; empty: the broker itself
-     * @param values oldest first; NaN: unknown
+     * @param figure the metric name, including its unit, such as {@code group.lag.records}
+     * @param of the topic, group or queue; empty for broker metrics
+     * @param values the samples, oldest first; NaN if unknown
      */
     public record Series(String figure, String of, List<Double> values) {
         public Series {

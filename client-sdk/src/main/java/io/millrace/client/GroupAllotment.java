@@ -242,7 +242,7 @@ final class GroupAllotment implements PartitionSource {
         MillraceException open =
                 positions.tryClaim(group, standing.member(), epochs, CALL_NANOS, claimed::put, refused::put);
         if (open != null) {
-            LOG.debug("Not all of {} could be claimed yet", epochs.keySet(), open);
+            LOG.debug("Failed to claim some of the partitions {}; will retry", epochs.keySet(), open);
         }
         Map<TopicPartition, GroupPosition> known = positions.tryFind(group, claimed.keySet(), CALL_NANOS);
         orders.execute(() -> claims.forEach((partition, duty) -> {
@@ -259,7 +259,7 @@ final class GroupAllotment implements PartitionSource {
         MillraceException open = positions.tryCommit(group, commits, COMMIT_NANOS, done::add, refused::put);
         if (open != null) {
             LOG.warn(
-                    "{} of {} positions of group {} could not be committed yet: {}",
+                    "Failed to commit {} of {} offsets for group {}; will retry: {}",
                     commits.size() - done.size() - refused.size(),
                     commits.size(),
                     group,
@@ -298,8 +298,8 @@ final class GroupAllotment implements PartitionSource {
     }
 
     private void onLost(TopicPartition partition, ClaimedPosition position) {
-        String lost = "retention passed the position of the group: offsets " + position.lostFrom() + " to "
-                + (position.lostTo() - 1) + " were never handled";
+        String lost = "retention deleted records that the group had not read: offsets " + position.lostFrom() + " to "
+                + (position.lostTo() - 1) + " were never processed";
         if (!mayLose) {
             throw Failures.of(
                     Fault.of(
@@ -375,7 +375,7 @@ final class GroupAllotment implements PartitionSource {
                 onFenced(partition, share, fence);
             } else {
                 if (refused.containsKey(partition)) {
-                    LOG.warn("{}: the position was refused", partition, refused.get(partition));
+                    LOG.warn("Offset commit for {} was rejected", partition, refused.get(partition));
                 }
                 nextUrgentNanos = nanos.getAsLong() + RETRY_NANOS;
             }
@@ -383,7 +383,7 @@ final class GroupAllotment implements PartitionSource {
     }
 
     private void onFenced(TopicPartition partition, Share share, FencedException fence) {
-        LOG.info("{} has gone to epoch {} of group {}", partition, fence.ownerEpoch(), group);
+        LOG.info("Lost partition {} to a new owner with epoch {} in group {}", partition, fence.ownerEpoch(), group);
         drop(partition);
         member.fenced(share.duty, fence.ownerEpoch());
     }
@@ -412,7 +412,7 @@ final class GroupAllotment implements PartitionSource {
         calls.shutdown();
         try {
             if (!calls.awaitTermination(2 * COMMIT_NANOS, TimeUnit.NANOSECONDS)) {
-                LOG.warn("A call for group {} does not end", group);
+                LOG.warn("Timed out waiting for a pending request of group {} during close", group);
             }
             dropLost(duties(member.standing()));
             Map<TopicPartition, Mark> rest = changed();
@@ -422,9 +422,9 @@ final class GroupAllotment implements PartitionSource {
                         commits(rest),
                         2 * COMMIT_NANOS,
                         done -> {},
-                        (partition, why) -> LOG.warn("{}: the last position was refused", partition, why));
+                        (partition, why) -> LOG.warn("Final offset commit for {} was rejected", partition, why));
                 if (open != null) {
-                    LOG.warn("The last positions of group {} could not all be committed", group, open);
+                    LOG.warn("Failed to commit some final offsets for group {}", group, open);
                 }
             }
         } catch (InterruptedException e) {

@@ -15,9 +15,9 @@ public record GroupDescription(GroupSummary group, List<Member> members, List<Pa
     /**
      * A member of a group.
      *
-     * @param instance a static name that survives restarts of the process; empty: none
-     * @param connected true: its stream is open; false: it must reconnect within its session timeout
-     * @param lastHeard how long ago; negative: the broker that coordinates the group has not heard it
+     * @param instance its static membership name, or empty
+     * @param connected whether its stream is open; if not, it must reconnect within its session timeout
+     * @param lastHeard the time since its last heartbeat; negative if the current coordinator has received none
      */
     public record Member(
             String id,
@@ -34,13 +34,13 @@ public record GroupDescription(GroupSummary group, List<Member> members, List<Pa
     }
 
     /**
-     * A partition on which the group has a position, or that is assigned to a member. Lag is never negative.
+     * A partition that has a committed offset or an owner in the group. Lag is never negative.
      *
-     * @param problem why the leader did not return the state, in which case all figures are -1; empty: it did
-     * @param owner the id of the member that owns the partition; empty: none
-     * @param lagBytes estimated from the mean size of the partition's records
-     * @param lagMillis how long records have been waiting
-     * @param changedAt when the position was last committed or reset; null: never, and the position is the log start
+     * @param problem why the leader did not return the state, in which case offsets and lag are -1; otherwise empty
+     * @param owner the owner's member id, or empty
+     * @param lagBytes the lag, estimated from the partition's average record size
+     * @param lagMillis the age of the next record to read
+     * @param changedAt the time of the last commit or reset; if null, the position is the log start
      */
     public record Partition(
             TopicPartition topicPartition,

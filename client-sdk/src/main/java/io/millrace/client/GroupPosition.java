@@ -5,11 +5,11 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The committed position of a group on a partition.
+ * A group's committed offset for a partition.
  *
- * @param position the next offset to read; -1: the group has no position on this partition
- * @param leaderEpoch the leader epoch of the last record before the position; -1: unknown
- * @param committedAt {@code null}: no position was committed yet
+ * @param position the next offset to read, or -1 if the group has none
+ * @param leaderEpoch the leader epoch of the record before the position, or -1 if unknown
+ * @param committedAt the time of the commit, or null if there was none
  */
 public record GroupPosition(
         TopicPartition topicPartition,
@@ -22,7 +22,7 @@ public record GroupPosition(
         long logStart,
         long logEnd) {
 
-    /** How the position was set. */
+    /** How the offset was set. */
     public enum Origin {
         NONE,
         INITIAL,
@@ -31,7 +31,7 @@ public record GroupPosition(
         MIRRORED
     }
 
-    /** Returns the number of offsets between the position and the end; never negative, and empty without a position. */
+    /** Returns the lag in offsets, which is never negative, or empty if there is no committed offset. */
     public OptionalLong lag() {
         return position < 0
                 ? OptionalLong.empty()

@@ -7,7 +7,7 @@ public record GroupScope(String topic, List<Integer> partitions) {
     public GroupScope {
         partitions = List.copyOf(partitions);
         if (topic.isEmpty() && !partitions.isEmpty()) {
-            throw new IllegalArgumentException("partitions without a topic");
+            throw new IllegalArgumentException("a topic is required when partitions are specified");
         }
     }
 

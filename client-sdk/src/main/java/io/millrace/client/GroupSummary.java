@@ -1,19 +1,19 @@
 package io.millrace.client;
 
 /**
- * The main properties of a group.
+ * A summary of a group.
  *
- * @param ownedPartitions number of partitions that are assigned to a member
+ * @param ownedPartitions the number of partitions assigned to members
  */
 public record GroupSummary(
         String name, String id, State state, int members, int ownedPartitions, int pausedPartitions) {
 
     public enum State {
-        /** No members. Consumers may still read under the group's name and claim partitions themselves. */
+        /** The group has no members. Consumers may still claim partitions for it. */
         EMPTY,
-        /** Each member has the partitions that it is assigned. */
+        /** Every member owns its assigned partitions. */
         STABLE,
-        /** Partitions are moving from one member to another. */
+        /** The group is rebalancing. */
         HANDING_OVER,
         DELETING
     }

@@ -13,9 +13,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Administration of consumer groups. Thread safe. Each call waits for its response, at most for the client's request
- * timeout, and throws a {@link MillraceException} on failure. If the response to a reset or deletion was lost, it
- * throws an {@link IndeterminateException}: check the result before a retry.
+ * Administration of consumer groups. Thread safe. Each call blocks for at most the client's request timeout and throws
+ * a {@link MillraceException} on failure. If the response to a reset or delete request is lost, the call throws an
+ * {@link IndeterminateException}; check the outcome before retrying.
  */
 public final class Groups {
     private final UnaryCalls brokers;
@@ -27,7 +27,7 @@ public final class Groups {
     /**
      * The result of {@link #list}.
      *
-     * @param problems why groups may be missing, one sentence each; empty: the list is complete
+     * @param problems errors that may have left the list incomplete
      */
     public record Listing(List<GroupSummary> groups, List<String> problems) {
         public Listing {
@@ -50,7 +50,7 @@ public final class Groups {
                 DescribeGroupRequest.newBuilder().setGroup(group).build()));
     }
 
-    /** Returns for each partition why its records are not delivered. */
+    /** Returns the delivery status of each partition, to diagnose a stalled group. */
     public List<DeliveryReason> explain(String group) {
         return brokers
                 .call(
@@ -68,8 +68,8 @@ public final class Groups {
     }
 
     /**
-     * Resets committed positions. Members may be reading meanwhile; they resume at the new positions. An offset outside
-     * a partition is limited to the offsets that it contains.
+     * Resets committed offsets. Active members resume at the new offsets. An out-of-range offset is clamped to the log
+     * start or log end.
      */
     public List<ResetPosition> reset(String group, GroupScope scope, StartAt to) {
         return reset(request(group, scope).setPoint(Wire.startPoint(to)));
@@ -80,7 +80,7 @@ public final class Groups {
         return reset(request(group, scope).setBackMillis(back.toMillis()).setDryRun(true));
     }
 
-    /** Resets positions as {@link #reset} does, to the first record that was written at most this long ago. */
+    /** Like {@link #reset}, to the first record that is no older than {@code back}. */
     public List<ResetPosition> rewind(String group, GroupScope scope, Duration back) {
         return reset(request(group, scope).setBackMillis(back.toMillis()));
     }
@@ -99,8 +99,9 @@ public final class Groups {
     }
 
     /**
-     * Pauses partitions of a group. Members release them, and no member is assigned them until {@link #resume}, even
-     * after restarts. Returns the number of paused partitions.
+     * Revokes partitions from the members and leaves them unassigned until {@link #resume}, even across restarts.
+     *
+     * @return the number of paused partitions
      */
     public int pause(String group, GroupScope scope) {
         return brokers.call(
@@ -113,7 +114,7 @@ public final class Groups {
                 .getPausedPartitions();
     }
 
-    /** Ends a pause. Returns how many partitions are still paused. */
+    /** Resumes paused partitions and returns the number that are still paused. */
     public int resume(String group, GroupScope scope) {
         return brokers.call(
                         Unary.RESUME_GROUP,
@@ -126,10 +127,10 @@ public final class Groups {
     }
 
     /**
-     * Permanently deletes a group and its positions.
+     * Permanently deletes a group and its committed offsets.
      *
-     * @param force true: also deletes a group that has members, and fences them; false: this throws an
-     *     {@link InvalidRequestException}
+     * @param force whether to delete a group that has members, fencing them
+     * @throws InvalidRequestException if the group has members and {@code force} is false
      */
     public void delete(String group, boolean force) {
         brokers.call(

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A header of a record. The array is not copied, so the caller must not change it before the send has returned. A
- * {@code null} value differs from an empty one. Keys that begin with {@code millrace-} are reserved.
+ * A record header. The array is not copied and must not be modified until {@code send} returns. A {@code null} value
+ * differs from an empty one. Keys that start with {@code millrace-} are reserved.
  */
 public record Header(String key, byte @Nullable [] value) {
 

@@ -3,7 +3,7 @@ package io.millrace.client;
 import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
-/** It is unknown whether the request took effect. A retry by the caller may apply it twice. */
+/** The outcome of the request is unknown. Retrying it may apply it twice. */
 public final class IndeterminateException extends MillraceException {
     private static final long serialVersionUID = 1L;
 

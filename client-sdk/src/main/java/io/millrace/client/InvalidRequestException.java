@@ -3,10 +3,7 @@ package io.millrace.client;
 import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The request is invalid and would fail again: for example an unknown topic, an illegal name or a record that is too
- * large.
- */
+/** The request is invalid and must not be retried, for example for an unknown topic or an oversized record. */
 public final class InvalidRequestException extends MillraceException {
     private static final long serialVersionUID = 1L;
 

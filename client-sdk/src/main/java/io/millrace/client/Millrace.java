@@ -8,28 +8,27 @@ public final class Millrace {
     private Millrace() {}
 
     /**
-     * Returns a client for a cluster, with default settings.
+     * Creates a client with the default configuration.
      *
-     * @param bootstrap {@code host:port,host:port}: the brokers that the client asks first; any broker of the cluster
-     *     will do
+     * @param bootstrap brokers for the initial connection, as {@code host:port,host:port}; any subset of the cluster is
+     *     sufficient
      */
     public static MillraceClient connect(String bootstrap) {
         return connect(ClientConfig.of(bootstrap));
     }
 
     /**
-     * Returns a client for a cluster. The client connects on demand: the first call reports an unreachable broker.
+     * Creates a client. It connects lazily, so an unreachable broker is reported by the first call.
      *
-     * @param interceptors are called around every record that the client sends or handles
+     * @param interceptors applied to every record that the client sends or handles
      */
     public static MillraceClient connect(ClientConfig config, Interceptor... interceptors) {
         return connect(config, Time.system(), interceptors);
     }
 
     /**
-     * Returns a client that uses another clock and other timers. They set record timestamps, group heartbeats and the
-     * retries of handlers. This method is for tests that control the time; tests of an application get such a client
-     * from the test kit.
+     * Creates a client with a custom time source for record timestamps, group heartbeats and handler retries. Intended
+     * for tests; the test kit provides such a client.
      */
     public static MillraceClient connect(ClientConfig config, Time time, Interceptor... interceptors) {
         return new MillraceClient(config, time, List.of(interceptors));

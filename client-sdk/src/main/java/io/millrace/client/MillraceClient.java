@@ -21,8 +21,8 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * The connection of an application to one cluster. Thread safe. All producers, consumers and workers of a client share
- * its connections and its cached metadata of topics. {@link #close} also closes them.
+ * A client for one cluster. Thread safe. Its producers, consumers and workers share its connections and metadata cache,
+ * and are closed by {@link #close}.
  */
 public final class MillraceClient implements AutoCloseable {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
@@ -121,7 +121,7 @@ public final class MillraceClient implements AutoCloseable {
         return config;
     }
 
-    /** Returns a producer with the settings of {@link ClientConfig#producer()}. */
+    /** Creates a producer configured by {@link ClientConfig#producer()}. */
     public Producer newProducer() {
         return newProducer(config.producer());
     }
@@ -137,22 +137,22 @@ public final class MillraceClient implements AutoCloseable {
                 name + "-producer-" + producers.incrementAndGet()));
     }
 
-    /** Returns a write of several records that are stored atomically and conditionally: all of them or none. */
+    /** Starts building a conditional, all-or-nothing write. */
     public AtomicWrite newAtomicWrite() {
         return new AtomicWrite(atomicWrites);
     }
 
     /**
-     * Returns a transformation: it stores the results of the records that a consumer reads for a group, exactly once.
+     * Creates an exactly-once read-process-write step.
      *
-     * @param consumer a member of a group, or a consumer that has claimed its partitions
-     * @param change returns the results for one record; all results are for one topic
+     * @param consumer a consumer that has joined a group or claimed partitions
+     * @param change maps an input record to its output records, which must all go to one topic
      */
     public Transformation transform(Consumer consumer, Function<ConsumerRecord, List<ProducerRecord>> change) {
         return new Transformation(atomicWrites, positions, consumer, change);
     }
 
-    /** Returns a consumer with the settings of {@link ClientConfig#consumer()}. */
+    /** Creates a consumer configured by {@link ClientConfig#consumer()}. */
     public Consumer newConsumer() {
         return newConsumer(config.consumer());
     }
@@ -168,8 +168,7 @@ public final class MillraceClient implements AutoCloseable {
     }
 
     /**
-     * Subscribes to topics: a handler receives each record as it arrives, on the configured number of threads. Records
-     * of one key are handled in order:
+     * Subscribes a handler to topics. Records are processed concurrently, and in order for each key:
      *
      * <pre>{@code
      * Subscription billing = client.subscribe("orders")
@@ -221,34 +220,34 @@ public final class MillraceClient implements AutoCloseable {
         throw new IllegalStateException("the client is closed");
     }
 
-    /** Returns the administration of topics and of the cluster. */
+    /** Returns the admin API for topics and the cluster. */
     public Admin admin() {
         return admin;
     }
 
-    /** Returns the administration of consumer groups and their members. */
+    /** Returns the admin API for consumer groups. */
     public Groups groups() {
         return groups;
     }
 
-    /** Returns logins, and the administration of users, tokens and rules. */
+    /** Returns the API for authentication, users, tokens and ACLs. */
     public Access access() {
         return access;
     }
 
-    /** Returns the administration of namespaces. */
+    /** Returns the admin API for namespaces. */
     public Namespaces namespaces() {
         return namespaces;
     }
 
-    /** Returns the administration of work queues. */
+    /** Returns the admin API for work queues. */
     public Queues queues() {
         return queues;
     }
 
     /**
-     * Processes the messages of a work queue. Each message is delivered to one worker, without a limit on its
-     * processing time. A message whose handler fails is retried.
+     * Creates a worker for a work queue. Each message is delivered to one worker, with no limit on processing time, and
+     * is retried if the handler fails.
      *
      * <pre>{@code
      * QueueWorker worker = client.work("emails")
@@ -264,14 +263,14 @@ public final class MillraceClient implements AutoCloseable {
         return cluster;
     }
 
-    /** Returns the committed positions of groups. */
+    /** Returns the API for claiming partitions and committing offsets. */
     public Positions positions() {
         return positions;
     }
 
     /**
-     * Closes everything that was opened from this client, in reverse order of opening, and then the connections. Each
-     * subscription waits for its handlers. Each producer waits for the records that it has sent.
+     * Closes everything created by this client, in reverse order, and then its connections. Subscriptions wait for
+     * running handlers, and producers wait for pending sends.
      */
     @Override
     public void close() {

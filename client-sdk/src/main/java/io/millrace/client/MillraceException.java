@@ -6,9 +6,9 @@ import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The exceptions that the client throws. Each permitted subclass stands for one decision that the caller must make.
- * {@link #code()} returns the exact error, {@link #effect()} whether data was written, and {@link #isRetryable()}
- * whether the same call may succeed later.
+ * The base class of the client's exceptions. Each subclass calls for a different way of recovering. {@link #code()}
+ * returns the exact error, {@link #effect()} whether data was written, and {@link #isRetryable()} whether a retry may
+ * succeed.
  */
 public abstract sealed class MillraceException extends RuntimeException
         permits CancelledException,
@@ -35,26 +35,22 @@ public abstract sealed class MillraceException extends RuntimeException
         this.resource = fault.resource();
     }
 
-    /** Returns the error code from the catalogue of errors. */
+    /** Returns the error code. */
     public ErrorCode code() {
         return code;
     }
 
-    /** Returns what is known about the effect of the request. */
+    /** Returns whether the failed request was written. */
     public Effect effect() {
         return effect;
     }
 
-    /**
-     * Returns the resource that the error concerns, such as {@code topic/flights/3}; empty if there is no specific one.
-     */
+    /** Returns the affected resource, such as {@code topic/flights/3}, or an empty string. */
     public String resource() {
         return resource;
     }
 
-    /**
-     * Returns whether the same call may succeed later. If the {@link #effect()} is unknown, a retry may write twice.
-     */
+    /** Returns whether a retry may succeed. If the {@link #effect()} is unknown, a retry may write duplicates. */
     public boolean isRetryable() {
         return code.isRetryable();
     }

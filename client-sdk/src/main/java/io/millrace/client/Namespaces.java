@@ -9,9 +9,8 @@ import io.millrace.v1.ListNamespacesResponse;
 import java.util.List;
 
 /**
- * Creates, lists and deletes namespaces. {@link ClientConfig.Builder#namespace} selects the one that a client uses.
- * Thread safe. Each call waits for its response, at most for the client's request timeout, and throws a
- * {@link MillraceException} on failure.
+ * Creates, lists and deletes namespaces. A client selects its own with {@link ClientConfig.Builder#namespace}. Thread
+ * safe. Each call blocks for at most the client's request timeout and throws a {@link MillraceException} on failure.
  */
 public final class Namespaces {
     private final UnaryCalls brokers;
@@ -21,13 +20,13 @@ public final class Namespaces {
     }
 
     /**
-     * A namespace, with the numbers of its topics and queues that the client may describe.
+     * A namespace, with the number of topics and queues that the caller may describe.
      *
      * @param isCurrent whether this client uses it
      */
     public record Summary(String name, boolean isCurrent, int topics, int queues) {}
 
-    /** Creates a namespace. Needs an administrator. */
+    /** Creates a namespace. Requires an administrator. */
     public void create(String name) {
         var unused = brokers.call(
                 Unary.CREATE_NAMESPACE,
@@ -44,7 +43,10 @@ public final class Namespaces {
                 .toList();
     }
 
-    /** Deletes a namespace with its exchanges and rules. It must have no topics, groups or users. Needs an administrator. */
+    /**
+     * Deletes a namespace with its exchanges and ACLs. It must have no topics, groups or users. Requires an
+     * administrator.
+     */
     public void delete(String name) {
         var unused = brokers.call(
                 Unary.DELETE_NAMESPACE,

@@ -5,13 +5,13 @@ import java.util.Map;
 /**
  * A topic to create.
  *
- * @param partitions 0: the cluster's default
- * @param replication 0: the cluster's default
- * @param placement has no effect if {@code hasDefaultPlacement}
- * @param config settings that differ from their default
- * @param beside an existing topic; empty: none. Partition n is in the same shard as partition n of that topic, so that
- *     an {@link AtomicWrite} may cover both
- * @param hasDefaultPlacement whether the broker chooses the placement: that of the topic {@code beside}, or its setting
+ * @param partitions the number of partitions, or 0 for the cluster's default
+ * @param replication the replication factor, or 0 for the cluster's default
+ * @param placement how keys map to partitions; ignored if {@code hasDefaultPlacement}
+ * @param config configuration overrides
+ * @param beside an existing topic to co-locate with, or empty. Partition n of both topics is stored in the same shard,
+ *     so that an {@link AtomicWrite} can cover both
+ * @param hasDefaultPlacement whether to use the placement of the {@code beside} topic, or else the broker's
  *     {@code defaults.placement}
  */
 public record NewTopic(
@@ -58,8 +58,8 @@ public record NewTopic(
     }
 
     /**
-     * Returns a topic for records that are derived from those of another topic. It has the same number of partitions,
-     * and records with the same key are in the same shard.
+     * Returns a topic that is co-located with {@code other}: it has the same number of partitions, and records with the
+     * same key are in the same shard.
      */
     public static NewTopic beside(String other, String name) {
         return new NewTopic(name, 0, 0, Placement.RANGES, Map.of(), other, true);

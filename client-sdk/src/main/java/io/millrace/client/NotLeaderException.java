@@ -4,7 +4,7 @@ import io.millrace.error.Fault;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The broker is not the leader of the shard, and no leader was found before the timeout. Nothing was written. */
+/** The broker is not the shard's leader, and no leader was found before the timeout. Nothing was written. */
 public final class NotLeaderException extends MillraceException {
     private static final long serialVersionUID = 1L;
 
@@ -15,7 +15,7 @@ public final class NotLeaderException extends MillraceException {
         this.leader = fault.detail() instanceof Fault.Leader to ? to.host() + ":" + to.port() : null;
     }
 
-    /** Returns {@code host:port} of the leader, if the broker knows it. */
+    /** Returns the leader's {@code host:port}, if known. */
     public Optional<String> leader() {
         return Optional.ofNullable(leader);
     }

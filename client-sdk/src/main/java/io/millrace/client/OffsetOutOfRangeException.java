@@ -4,8 +4,8 @@ import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requested offset cannot be read: retention has deleted it, or it is beyond the end. The consumer keeps its
- * position until the caller seeks. It skips records by itself only if {@link ConsumerConfig} says so.
+ * The requested offset was deleted by retention or is above the log end. The consumer keeps its position until the
+ * caller seeks, unless {@link ConsumerConfig#outOfRange} enables an automatic reset.
  */
 public final class OffsetOutOfRangeException extends MillraceException {
     private static final long serialVersionUID = 1L;
@@ -25,20 +25,17 @@ public final class OffsetOutOfRangeException extends MillraceException {
         this.lostTo = range.lostTo();
     }
 
-    /** Returns the first offset that can be read; -1: unknown. */
+    /** Returns the log start offset, or -1 if unknown. */
     public long logStart() {
         return logStart;
     }
 
-    /** Returns one above the last offset that can be read; -1: unknown. */
+    /** Returns the log end offset, or -1 if unknown. */
     public long logEnd() {
         return logEnd;
     }
 
-    /**
-     * Returns the start of the lost range: this reader lost the records {@code [lostFrom, lostTo)}. Both are equal if
-     * none are lost.
-     */
+    /** Returns the start of the range {@code [lostFrom, lostTo)} that this consumer missed, which may be empty. */
     public long lostFrom() {
         return lostFrom;
     }

@@ -4,14 +4,14 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of a {@link Subscription} that is parked because one of its records has failed permanently. The group's
- * position does not pass that record.
+ * A key that a {@link Subscription} has suspended because one of its records failed permanently. The committed offset
+ * does not advance past that record.
  *
- * @param offset the offset of the failed record; a {@link Consumer} can read it there
- * @param key {@code null}: a single record without a key
- * @param attempts how often the record was tried
- * @param error the last error, as text
- * @param waiting the number of later records of the key that have been read since
+ * @param offset the offset of the failed record, at which a {@link Consumer} can read it
+ * @param key the key, or null for a single record without a key
+ * @param attempts the number of attempts
+ * @param error the last error
+ * @param waiting the number of later records with this key that have been read
  */
 public record ParkedKey(
         TopicPartition topicPartition,

@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a partition, as the cluster knows it. Only {@link Admin#describeTopic} sets offsets and sizes.
+ * The state of a partition. Offsets and sizes are set only by {@link Admin#describeTopic}.
  *
- * @param leader a broker's id; -1: unknown
- * @param keyLow the partition owns the key coordinates {@code [keyLow, keyHigh)} of {@code 0..2^31}
- * @param logStart first offset that can be read
- * @param logEnd one above the last offset that can be read
+ * @param leader the leader's broker id, or -1 if unknown
+ * @param keyLow the partition owns the key coordinates {@code [keyLow, keyHigh)} within {@code 0..2^31}
+ * @param logStart the first readable offset
+ * @param logEnd the last readable offset plus one
  */
 public record PartitionDescription(
         int partition,
@@ -26,11 +26,11 @@ public record PartitionDescription(
         Retention retention) {
 
     /**
-     * How long the oldest records are retained.
+     * The retention status of the oldest records.
      *
-     * @param oldest when the first record that can be read was appended; null: there is none, or the time is unknown
-     * @param expires when this record expires by its age; null: never
-     * @param pins groups for which expired records are retained, those with the greatest lag first
+     * @param oldest the append time of the first readable record; null if there is none or it is unknown
+     * @param expires when that record expires by age; null if never
+     * @param pins the groups for which expired records are retained, highest lag first
      */
     public record Retention(
             @Nullable Instant oldest, @Nullable Instant expires, List<Pin> pins) {
@@ -42,8 +42,8 @@ public record PartitionDescription(
     /**
      * A group for which expired records are retained.
      *
-     * @param groupId as in {@link GroupSummary#id}
-     * @param offset the first offset that the group has not read
+     * @param groupId see {@link GroupSummary#id}
+     * @param offset the group's first unread offset
      */
     public record Pin(String groupId, long offset) {}
 }

@@ -1,9 +1,6 @@
 package io.millrace.client;
 
-/**
- * Thrown by a {@link RecordHandler} or {@link QueueHandler} for a record that would fail at every attempt. The record
- * is not retried.
- */
+/** Thrown by a {@link RecordHandler} or {@link QueueHandler} to fail a record permanently, without retries. */
 public final class PoisonException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -12,7 +12,7 @@ interface PoisonPolicy {
 
     PoisonPolicy SKIP = (record, error, attempts) -> {
         LOG.warn(
-                "{}: offset {} is skipped after {} attempts",
+                "Skipped the record in {} at offset {} after {} failed attempts",
                 record.topicPartition(),
                 record.offset(),
                 attempts,

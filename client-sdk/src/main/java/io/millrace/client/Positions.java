@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims and commits positions of groups, for applications that read without a {@link Consumer}. Thread safe. Each call
- * waits for its response, at most for the client's request timeout, and throws a {@link MillraceException} on failure.
- * A call for several partitions sends the requests for all of them, and then throws the first failure.
+ * Claims partitions and commits offsets for applications that do not use a {@link Consumer}. Thread safe. Each call
+ * blocks for at most the client's request timeout and throws a {@link MillraceException} on failure. A call for several
+ * partitions attempts all of them and then throws the first failure.
  */
 public final class Positions {
     private static final Logger LOG = LoggerFactory.getLogger(Positions.class);
@@ -61,8 +61,8 @@ public final class Positions {
     }
 
     /**
-     * Claims partitions for this client as a member of a group, and fences previous owners. Reading begins at
-     * {@code start} if the group has no position.
+     * Claims partitions for a group and fences their previous owners. If the group has no committed offset, it is
+     * initialized to {@code start}.
      */
     public Map<TopicPartition, ClaimedPosition> claim(
             String group, Collection<TopicPartition> partitions, StartAt start) {
@@ -108,8 +108,9 @@ public final class Positions {
     }
 
     /**
-     * Commits positions under the owner epochs of a claim. Throws {@link FencedException} if another member has claimed
-     * a partition since.
+     * Commits offsets with the owner epochs of a claim.
+     *
+     * @throws FencedException if another consumer has claimed a partition
      */
     public void commit(String group, Map<TopicPartition, Commit> commits) {
         try {
@@ -221,7 +222,7 @@ public final class Positions {
                     (partition, why) -> {},
                     withinNanos);
             if (open != null) {
-                LOG.debug("Not all positions of group {} on {} could be had", group, topic, open);
+                LOG.debug("Failed to fetch some committed offsets of group {} for topic {}", group, topic, open);
             }
         });
         return found;
@@ -265,7 +266,7 @@ public final class Positions {
         }
     }
 
-    /** Returns the committed positions of a group on all partitions of a topic, sorted by partition number. */
+    /** Returns a group's committed offsets for all partitions of a topic, sorted by partition. */
     public List<GroupPosition> of(String group, String topic) {
         try {
             List<GroupPosition> positions = new ArrayList<>();
@@ -317,12 +318,12 @@ public final class Positions {
     }
 
     /**
-     * A position to commit.
+     * An offset to commit.
      *
      * @param position the next offset to read
-     * @param ownerEpoch the epoch from the claim
-     * @param leaderEpoch the leader epoch of the last record before the position; -1: unknown
-     * @param metadata text of the application, at most 4,096 bytes
+     * @param ownerEpoch the epoch returned by the claim
+     * @param leaderEpoch the leader epoch of the record before the position, or -1 if unknown
+     * @param metadata application-defined text, at most 4,096 bytes
      */
     public record Commit(long position, long ownerEpoch, int leaderEpoch, String metadata) {
         public static Commit at(long position, long ownerEpoch) {

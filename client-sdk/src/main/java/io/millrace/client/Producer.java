@@ -22,17 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends records. Thread safe; one producer is enough for an application.
+ * Sends records to the cluster. Thread safe; an application usually needs only one instance.
  *
- * <p>{@link #send} copies key, value and headers into a batch and returns; the caller may then reuse its arrays. Load
- * determines the size of a batch, not a timer. A batch is sent at once while few requests are unanswered; otherwise it
- * collects records until a response arrives. Records of a partition are stored in the order in which they were sent.
- * Retries keep this order and store no record twice. An acknowledged record is on the disks of a majority of the
- * replicas.
+ * <p>{@link #send} copies the record into a batch and returns, so the caller can reuse its arrays. There is no linger
+ * time: a batch is sent immediately while few requests are in flight, and otherwise grows until a response arrives. The
+ * records of a partition are stored in send order. Retries preserve that order and never create duplicates. An
+ * acknowledged record has been fsynced on a majority of replicas.
  *
- * <p>While no broker responds, records wait in the buffer, and their sends fail after
- * {@link ProducerConfig#deliveryTimeout()}. The buffer is bounded. When it is full, {@code send} waits up to
- * {@link ProducerConfig#maxBlock()} and then fails with {@code OVERLOADED}.
+ * <p>While brokers are unreachable, records stay in the buffer and fail after {@link ProducerConfig#deliveryTimeout()}.
+ * When the buffer is full, {@code send} blocks for up to {@link ProducerConfig#maxBlock()} and then fails with
+ * {@code OVERLOADED}.
  */
 public final class Producer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Producer.class);
@@ -74,12 +73,12 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Sends a record asynchronously. This method throws if the record is invalid (unknown topic, too large) or the
-     * buffer is full. Every later error completes the future with a {@link MillraceException}. An unknown topic is such
-     * a later error if the brokers do not respond at once: {@code send} does not wait for them.
+     * Sends a record asynchronously. Throws if the record is invalid (unknown topic, too large) or the buffer is full;
+     * later errors complete the future with a {@link MillraceException}. This method does not wait for slow metadata
+     * responses, so an unknown topic may also be reported through the future.
      *
      * @throws MillraceException if the producer did not accept the record
-     * @throws IllegalStateException after {@link #close}
+     * @throws IllegalStateException if the producer is closed
      */
     public CompletableFuture<RecordMetadata> send(ProducerRecord record) {
         CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
@@ -92,8 +91,8 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Sends a record without creating a future, and calls the callback once with the result. Throws as
-     * {@link #send(ProducerRecord)} does, and in this case does not call the callback.
+     * Like {@link #send(ProducerRecord)}, but reports the result to a callback, exactly once. If this method throws,
+     * the callback is not called.
      */
     public void send(ProducerRecord record, SendCallback callback) {
         Objects.requireNonNull(callback, "callback");
@@ -119,7 +118,7 @@ public final class Producer implements AutoCloseable {
         Long timestamp = record.timestampMillis();
         if ((partition != null && partition < 0) || (timestamp != null && timestamp < 0)) {
             throw new IllegalArgumentException(
-                    "partition and timestamp must be 0 or more, not " + partition + " and " + timestamp);
+                    "partition and timestamp must not be negative, but are " + partition + " and " + timestamp);
         }
         try {
             sender.send(
@@ -146,7 +145,7 @@ public final class Producer implements AutoCloseable {
         return converted;
     }
 
-    /** Waits until every record sent before is acknowledged or has failed. Must not be called in a callback. */
+    /** Blocks until all previously sent records are acknowledged or have failed. Do not call it from a callback. */
     public void flush() {
         try {
             sender.flush();
@@ -155,17 +154,16 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    /** Waits for the records that were sent, at most for the delivery timeout, and closes the producer. */
+    /** Closes the producer after waiting for pending sends, for at most the delivery timeout. */
     @Override
     public void close() {
         close(deliveryTimeout);
     }
 
     /**
-     * Waits for the records that were sent, at most for the timeout, and closes the producer. No record is lost
-     * silently: each one that is not acknowledged by then fails. It fails with {@link IndeterminateException} if it may
-     * have been stored, and with {@link CancelledException} if it was never sent. A send after this throws
-     * {@link IllegalStateException}.
+     * Closes the producer after waiting for pending sends, for at most the timeout. Each record that is still
+     * unacknowledged fails: with {@link IndeterminateException} if it may have been stored, or with
+     * {@link CancelledException} if it was never sent. Later sends throw {@link IllegalStateException}.
      */
     public void close(Duration timeout) {
         try {
@@ -221,7 +219,7 @@ public final class Producer implements AutoCloseable {
                     }
                 }
             } catch (RuntimeException e) {
-                LOG.error("A send's callback failed", e);
+                LOG.error("Error in a send callback", e);
             }
         }
     }

@@ -5,26 +5,24 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Settings of a {@link Producer}. Immutable. They are set with the builder, or by key from properties. Durations in
- * properties are in whole milliseconds.
+ * The immutable configuration of a {@link Producer}, created with the builder or from properties. In properties,
+ * durations are in milliseconds.
  *
- * @param bufferBytes {@code buffer.bytes}: memory for records that are not acknowledged yet; when it is full,
- *     {@link Producer#send} waits. Default: 64 MiB, or an eighth of the heap if that is less
- * @param batchBytes {@code batch.bytes}: a batch is closed when it reaches this size. A larger record gets a batch of
- *     its own, up to {@code max.batch.bytes}
- * @param maxBatchBytes {@code max.batch.bytes}: maximum size of a batch; a record that does not fit is rejected before
- *     it is sent
- * @param maxBlock {@code max.block.millis}: how long {@link Producer#send} waits for space in the buffer
+ * @param bufferBytes {@code buffer.bytes}: memory for unacknowledged records; {@link Producer#send} blocks when it is
+ *     full. Default: 64 MiB or an eighth of the heap, whichever is less
+ * @param batchBytes {@code batch.bytes}: target batch size. A larger record gets its own batch, up to
+ *     {@code max.batch.bytes}
+ * @param maxBatchBytes {@code max.batch.bytes}: maximum batch size; larger records are rejected by the client
+ * @param maxBlock {@code max.block.millis}: how long {@link Producer#send} blocks when the buffer is full
  * @param deliveryTimeout {@code delivery.timeout.millis}: maximum time from the first record of a batch to its
- *     acknowledgement; after it the send fails
- * @param requestTimeout {@code request.timeout.millis}: a request without a response times out after this, and is sent
- *     again
- * @param retryBackoff {@code retry.backoff.millis}: pause before the first retry; it doubles with each retry
- * @param retryBackoffMax {@code retry.backoff.max.millis}: maximum pause between retries
- * @param compression {@code compression}: compression codec of the batches
- * @param maxRequestsInFlight {@code max.requests.in.flight}: maximum of unanswered requests per connection
- * @param maxBatchesInFlight {@code max.batches.in.flight}: maximum of unacknowledged batches per partition; the broker
- *     remembers the last five
+ *     acknowledgement, after which the send fails
+ * @param requestTimeout {@code request.timeout.millis}: time to wait for a response before retrying a request
+ * @param retryBackoff {@code retry.backoff.millis}: initial retry backoff; doubles with each retry
+ * @param retryBackoffMax {@code retry.backoff.max.millis}: maximum retry backoff
+ * @param compression {@code compression}: the compression codec
+ * @param maxRequestsInFlight {@code max.requests.in.flight}: maximum number of in-flight requests per connection
+ * @param maxBatchesInFlight {@code max.batches.in.flight}: maximum number of unacknowledged batches per partition; the
+ *     broker deduplicates the last five
  */
 public record ProducerConfig(
         long bufferBytes,
@@ -56,12 +54,12 @@ public record ProducerConfig(
         return new Builder();
     }
 
-    /** Returns the default settings. */
+    /** Returns the default configuration. */
     public static ProducerConfig defaults() {
         return builder().build();
     }
 
-    /** Reads settings by key. Throws {@link IllegalArgumentException} for an unknown key or an invalid value. */
+    /** Parses properties. Throws {@link IllegalArgumentException} for an unknown key or an invalid value. */
     public static ProducerConfig fromProperties(Map<String, String> properties) {
         Settings settings = new Settings(properties);
         Builder builder = builder();
@@ -70,7 +68,7 @@ public record ProducerConfig(
         return builder.build();
     }
 
-    /** Returns a builder that is initialized with these settings. */
+    /** Returns a builder initialized with this configuration. */
     public Builder toBuilder() {
         Builder builder = new Builder();
         builder.bufferBytes = bufferBytes;
@@ -91,7 +89,7 @@ public record ProducerConfig(
         return Math.max(4L << 20, Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8));
     }
 
-    /** Builds a {@link ProducerConfig}. A setting that is not set keeps its default. Not thread safe. */
+    /** Builds a {@link ProducerConfig}, starting from the defaults. Not thread safe. */
     public static final class Builder {
         private long bufferBytes = defaultBufferBytes();
         private int batchBytes = 1 << 20;

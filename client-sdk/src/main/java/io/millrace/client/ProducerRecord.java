@@ -8,12 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to send. The arrays are not copied here but by {@link Producer#send}; when it has returned, the caller may
- * reuse them.
+ * A record to send. {@link Producer#send} copies the arrays, so they can be reused once it returns.
  *
- * @param partition {@code null}: the hash of the key determines it, as the topic's placement says; without a key, the
- *     producer chooses one
- * @param timestampMillis milliseconds since the epoch; {@code null}: the time of the send
+ * @param partition the partition; if null, it is determined by the key and the topic's placement, or chosen by the
+ *     producer if there is no key
+ * @param timestampMillis milliseconds since the epoch; if null, the time of the send
  */
 public record ProducerRecord(
         String topic,
@@ -41,16 +40,15 @@ public record ProducerRecord(
         return new ProducerRecord(topic, partition, millis, key, value, headers);
     }
 
-    /** Returns a copy of this record in which these headers replace the existing ones. */
+    /** Returns a copy of this record with its headers replaced. */
     public ProducerRecord withHeaders(List<Header> others) {
         return new ProducerRecord(topic, partition, timestampMillis, key, value, others);
     }
 
     /**
-     * Returns a copy of this record with a message id, for deduplication. The id is sent as a header. In a topic with
-     * {@code message.id.window.millis}, only the first record with an id is stored during that window. Each later one
-     * is acknowledged with the offset of the first. Records without a key that have the same id are sent to the same
-     * partition.
+     * Returns a copy of this record with a message id header, for deduplication. A topic with
+     * {@code message.id.window.millis} stores only the first record with each id within that window, and acknowledges
+     * duplicates with the first record's offset. Records with the same id and no key go to the same partition.
      */
     public ProducerRecord withMessageId(String id) {
         List<Header> more = new ArrayList<>(headers);
@@ -59,35 +57,34 @@ public record ProducerRecord(
     }
 
     /**
-     * Returns a copy of this record that work queues deliver only after this delay. The delay counts from the append,
-     * or from a later timestamp of the record, and is at most 366 days. Consumers of the topic receive the record
-     * immediately.
+     * Returns a copy of this record with a delivery delay for work queues, of at most 366 days. It counts from the
+     * append time or the record timestamp, whichever is later. Consumers of the topic are not delayed.
      */
     public ProducerRecord deliveredAfter(Duration delay) {
         if (delay.isNegative() || delay.toDays() > 366) {
-            throw new IllegalArgumentException("a delay of " + delay);
+            throw new IllegalArgumentException("delay must be between 0 and 366 days, not " + delay);
         }
         return with(ReservedHeaders.DELAY_MILLIS, delay.toMillis());
     }
 
     /**
-     * Returns a copy of this record with a priority from 0 to 31. Of the messages that are ready, work queues deliver
-     * those with the highest priority first. Records without a priority have priority 0.
+     * Returns a copy of this record with a priority from 0 (the default) to 31. Work queues deliver ready messages with
+     * the highest priority first.
      */
     public ProducerRecord withPriority(int priority) {
         if (priority < 0 || priority > ReservedHeaders.HIGHEST_PRIORITY) {
-            throw new IllegalArgumentException("a priority of " + priority);
+            throw new IllegalArgumentException("priority must be between 0 and 31, not " + priority);
         }
         return with(ReservedHeaders.PRIORITY, priority);
     }
 
     /**
-     * Returns a copy of this record that work queues do not deliver after this time to live. It counts from the
-     * append, or from a later timestamp of the record, and is at most 365 days. The topic keeps the record.
+     * Returns a copy of this record with a time to live for work queues, of at most 365 days. It counts from the append
+     * time or the record timestamp, whichever is later. An expired record stays in the topic.
      */
     public ProducerRecord expiresAfter(Duration timeToLive) {
         if (timeToLive.isNegative() || timeToLive.toDays() > 365) {
-            throw new IllegalArgumentException("a time to live of " + timeToLive);
+            throw new IllegalArgumentException("time to live must be between 0 and 365 days, not " + timeToLive);
         }
         return with(ReservedHeaders.TTL_MILLIS, timeToLive.toMillis());
     }

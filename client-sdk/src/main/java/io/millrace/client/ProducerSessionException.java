@@ -3,7 +3,7 @@ package io.millrace.client;
 import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
-/** The broker lost or rejected the sequence of this producer's batches. Nothing of this batch was written. */
+/** The broker lost this producer's state or rejected its sequence number. The batch was not written. */
 public final class ProducerSessionException extends MillraceException {
     private static final long serialVersionUID = 1L;
 

@@ -3,9 +3,9 @@ package io.millrace.client;
 import java.util.List;
 
 /**
- * A queue and its state on each partition of its topic, as one broker sees it. The state may be slightly outdated.
+ * A queue and its state on each partition, as seen by one broker. The state may be slightly stale.
  *
- * @param parked keys whose messages are not delivered
+ * @param parked the keys whose delivery is suspended
  */
 public record QueueDescription(QueueSummary queue, List<Partition> partitions, List<QueueParkedKey> parked) {
     public QueueDescription {
@@ -16,12 +16,12 @@ public record QueueDescription(QueueSummary queue, List<Partition> partitions, L
     /**
      * The state of a queue on one partition.
      *
-     * @param problem why the state is unknown; empty: it is known
-     * @param pending messages that are not done: leased, waiting, or not read yet
-     * @param returned how many of the pending messages were returned before
-     * @param dead messages that are not delivered until they are redriven, including expired ones
-     * @param expired messages that were not done in time, since the creation of the queue
-     * @param surplus messages beyond the queue's limits, since the creation of the queue
+     * @param problem why the state is unknown; empty if it is known
+     * @param pending the number of unacked messages: leased, waiting, or not read yet
+     * @param returned the number of pending messages that were requeued
+     * @param dead the number of dead-lettered messages, including expired ones
+     * @param expired the total number of messages that have expired
+     * @param surplus the total number of messages that exceeded the queue's length or size limit
      */
     public record Partition(
             int partition,

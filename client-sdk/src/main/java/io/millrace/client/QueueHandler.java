@@ -1,21 +1,20 @@
 package io.millrace.client;
 
 /**
- * Handles messages of a queue. As many threads call it concurrently as the worker has.
+ * Processes the messages of a queue. Called concurrently from all threads of the worker.
  *
- * <p>The worker extends the lease of a message while its handler runs. An interrupt means that the lease is lost or the
- * worker is closing. The handler must then stop, because another worker receives the message.
+ * <p>The worker renews a message's lease while the handler runs. An interrupt means that the lease was lost or the
+ * worker is closing. The handler must then stop, because the message will be redelivered to another worker.
  */
 @FunctionalInterface
 public interface QueueHandler {
     /**
-     * Handles a message. When this method returns, the message is done permanently.
+     * Handles a message. Returning normally acknowledges it.
      *
-     * @throws RetryAfterException the message is retried after the given pause; the exception determines whether this
-     *     counts as a failure
-     * @throws PoisonException the message would fail at every attempt; it is dead at once
-     * @throws Exception any other exception: the message has failed. It is retried after the queue's pause, until it
-     *     reaches the queue's maximum number of failures
+     * @throws RetryAfterException to retry the message after the given delay, with or without counting a failure
+     * @throws PoisonException to dead-letter the message immediately
+     * @throws Exception to count a failure; the message is retried after the queue's retry delay, up to the queue's
+     *     maximum number of failures
      */
     void handle(QueueMessage message) throws Exception;
 }

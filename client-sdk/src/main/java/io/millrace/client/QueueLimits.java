@@ -3,14 +3,13 @@ package io.millrace.client;
 import java.time.Duration;
 
 /**
- * Limits on the waiting messages of a queue. The limits on number and size apply to each partition. Beyond them,
- * messages with the lowest priority are removed first, and of these the oldest.
+ * Limits on a queue's waiting messages. Count and size limits apply per partition. Excess messages are removed lowest
+ * priority first, then oldest first.
  *
- * @param timeToLive messages are not delivered after this time since their timestamp; zero: no limit. At most 3,650 days
- * @param maxMessages maximum number of messages that wait for their first delivery; 0: no limit
- * @param maxBytes maximum size of these messages, estimated from the mean size of the stored records; 0: no limit
- * @param discard true: messages beyond the limits are discarded; false: they become dead messages, until they are
- *     redriven
+ * @param timeToLive how long after its timestamp a message expires, at most 3,650 days; zero for no limit
+ * @param maxMessages the maximum number of messages that await their first delivery; 0 for no limit
+ * @param maxBytes the maximum size of those messages, estimated from the average record size; 0 for no limit
+ * @param discard whether expired and excess messages are discarded instead of dead-lettered
  */
 public record QueueLimits(Duration timeToLive, long maxMessages, long maxBytes, boolean discard) {
     /** No limits. */

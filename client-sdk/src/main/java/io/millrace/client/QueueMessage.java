@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of a queue, as a worker receives it. The arrays belong to the caller.
+ * A message delivered to a worker. The caller owns the arrays.
  *
- * @param attempt how often it was delivered, including this time
- * @param failures how often it has failed, or was not finished in time
+ * @param attempt the number of deliveries, including this one
+ * @param failures the number of failures and expired leases
  * @param timestampMillis milliseconds since the epoch
- * @param lastReason why it was last returned to the queue; empty: it was not returned, or no reason was given
+ * @param lastReason the reason given when it was last requeued, or empty
  */
 public record QueueMessage(
         String topic,

@@ -2,5 +2,5 @@ package io.millrace.client;
 
 import java.time.Instant;
 
-/** A parked key: the queue does not deliver its messages until it is unparked. The array belongs to the caller. */
+/** A key whose delivery is suspended until it is unparked. The caller owns the array. */
 public record QueueParkedKey(byte[] key, String reason, Instant since) {}

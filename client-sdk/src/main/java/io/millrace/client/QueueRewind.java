@@ -1,7 +1,7 @@
 package io.millrace.client;
 
 /**
- * The effect of a rewind on one partition. Messages with offsets from {@code from} (inclusive) to {@code to}
- * (exclusive) that are done are delivered again. If both are 0, there are none.
+ * The effect of a rewind on one partition: completed messages in the offset range {@code [from, to)} are redelivered.
+ * Both values are 0 if there are none.
  */
 public record QueueRewind(int partition, long from, long to) {}

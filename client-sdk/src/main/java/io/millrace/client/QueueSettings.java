@@ -3,20 +3,20 @@ package io.millrace.client;
 import java.time.Duration;
 
 /**
- * Settings that determine how a queue delivers its messages.
+ * The configuration of a work queue.
  *
- * @param lease how long a worker has for a message, unless it extends the lease, as {@link QueueWorker} does. From 1 s
- *     to 12 h; it cannot be changed later
- * @param maxFailures after this number of failures a message is dead; 0: never
- * @param keyed messages of one key are delivered one at a time, in order
- * @param retryDelay pause before the first retry
- * @param maxRetryDelay maximum pause before any retry
- * @param paused the queue delivers no messages
- * @param lookAhead number of deliverable messages per partition that the queue considers; a message with a higher
- *     priority overtakes only these. From 1 to 100,000
- * @param limits limits on the age and the number of waiting messages
- * @param deadLetterTopic dead messages are copied to this topic, with the reason in their headers, and leave the queue;
- *     empty: they stay in the queue as dead messages
+ * @param lease the lease duration, from 1 s to 12 h; it cannot be changed later. {@link QueueWorker} renews leases
+ *     automatically
+ * @param maxFailures the number of failures after which a message is dead-lettered; 0 retries indefinitely
+ * @param keyed whether messages with the same key are delivered one at a time, in order
+ * @param retryDelay the delay before the first retry
+ * @param maxRetryDelay the maximum retry delay
+ * @param paused whether delivery is suspended
+ * @param lookAhead the number of ready messages per partition that the broker reads ahead, from 1 to 100,000;
+ *     priorities apply only within this window
+ * @param limits limits on the age, number and size of waiting messages
+ * @param deadLetterTopic the topic to which dead-lettered messages are moved, with the reason in their headers; if
+ *     empty, they stay in the queue
  */
 public record QueueSettings(
         Duration lease,
@@ -30,7 +30,7 @@ public record QueueSettings(
         QueueLimits limits,
         String deadLetterTopic) {
 
-    /** Lease of 1 minute, 20 failures, ordered by key, retries after 1, 2, 4, ... seconds, at most 1 minute. */
+    /** A keyed queue with a 1-minute lease, at most 20 failures, and exponential backoff from 1 s to 1 minute. */
     public static final QueueSettings DEFAULT = new QueueSettings(
             Duration.ofMinutes(1),
             20,
@@ -43,7 +43,7 @@ public record QueueSettings(
             QueueLimits.NONE,
             "");
 
-    /** How the pause before a retry increases with each failure. */
+    /** How the retry delay grows with each failure. */
     public enum Backoff {
         FIXED,
         LINEAR,
@@ -85,7 +85,7 @@ public record QueueSettings(
                 lease, maxFailures, keyed, backoff, retryDelay, maxRetryDelay, paused, lookAhead, to, deadLetterTopic);
     }
 
-    /** Returns a copy with this dead-letter topic; empty: none. */
+    /** Returns a copy with this dead-letter topic, or with none if it is empty. */
     public QueueSettings withDeadLetterTopic(String to) {
         return new QueueSettings(
                 lease, maxFailures, keyed, backoff, retryDelay, maxRetryDelay, paused, lookAhead, limits, to);

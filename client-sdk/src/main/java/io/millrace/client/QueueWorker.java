@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processes messages of a queue until it is closed. {@link MillraceClient#work} creates it. Thread safe.
+ * Processes the messages of a queue until it is closed. Created by {@link MillraceClient#work}. Thread safe.
  *
- * <p>Each message is handled at least once. Messages of one key are handled one at a time, in the order in which they
- * were published. This holds across all workers, and also after failures and crashes.
+ * <p>Each message is handled at least once. Messages with the same key are handled one at a time, in publish order,
+ * across all workers and even after failures and crashes.
  */
 public final class QueueWorker implements AutoCloseable {
     private final JobLoop loop;
@@ -24,10 +24,10 @@ public final class QueueWorker implements AutoCloseable {
     }
 
     /**
-     * Waits until the worker ends, at most for the timeout.
+     * Waits for the worker to stop, for at most the timeout.
      *
      * @return false if the worker is still running
-     * @throws MillraceException if the worker could not continue, for example because the queue was deleted
+     * @throws MillraceException if the worker failed, for example because the queue was deleted
      */
     public boolean await(Duration timeout) throws InterruptedException {
         CompletableFuture<Boolean> over = loop.ended().thenApply(fault -> {
@@ -49,8 +49,8 @@ public final class QueueWorker implements AutoCloseable {
     }
 
     /**
-     * Stops the worker. It receives no more messages, and returns the messages that it has not begun to the queue. It
-     * waits for running handlers up to the drain timeout, and then interrupts them.
+     * Stops the worker and requeues the messages that it has not started. Waits up to the drain timeout for running
+     * handlers, then interrupts them.
      */
     @Override
     public void close() {

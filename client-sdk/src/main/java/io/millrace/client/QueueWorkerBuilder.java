@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Configures how a queue is processed; {@link #handle} starts the worker. Not thread safe. */
+/** Configures a queue worker; {@link #handle} starts it. Not thread safe. */
 public final class QueueWorkerBuilder {
     private final MillraceClient client;
     private final String queue;
@@ -20,7 +20,7 @@ public final class QueueWorkerBuilder {
         this.queue = queue;
     }
 
-    /** Sets how many handlers run concurrently, each on a thread. Default: 1. */
+    /** Sets the number of handler threads. Default: 1. */
     public QueueWorkerBuilder concurrency(int messages) {
         this.concurrency = Settings.intWithin("concurrency", messages, 1, 10_000);
         return this;
@@ -35,18 +35,18 @@ public final class QueueWorkerBuilder {
     /**
      * Starts the worker.
      *
-     * @throws MillraceException if the queue does not exist, or no broker responds
+     * @throws MillraceException if the queue does not exist or no broker is reachable
      */
     public QueueWorker handle(QueueHandler handler) {
         return begin(1, messages -> handler.handle(messages.get(0)));
     }
 
     /**
-     * Starts a worker that handles messages in batches. Each thread receives the messages that are available, at most
-     * {@code most}. The worker never waits to fill a batch.
+     * Starts a worker that handles messages in batches. Each thread receives the messages that are available; the
+     * worker never waits for a batch to fill.
      *
-     * @param most maximum size of a batch, from 1 to 10,000
-     * @throws MillraceException if the queue does not exist, or no broker responds
+     * @param most the maximum batch size, from 1 to 10,000
+     * @throws MillraceException if the queue does not exist or no broker is reachable
      */
     public QueueWorker handleTogether(int most, QueueBatchHandler handler) {
         return begin(Settings.intWithin("most", most, 1, 10_000), handler);

@@ -41,9 +41,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Creates, describes, changes and deletes work queues. Thread safe. To process the messages of a queue, see
- * {@link MillraceClient#work}. Each call waits for its response, at most for the client's request timeout, and throws a
- * {@link MillraceException} on failure.
+ * Administration of work queues; to process messages, see {@link MillraceClient#work}. Thread safe. Each call blocks
+ * for at most the client's request timeout and throws a {@link MillraceException} on failure.
  */
 public final class Queues {
     private static final int PAGE = 1_000;
@@ -58,7 +57,7 @@ public final class Queues {
     /**
      * Creates a queue on a topic.
      *
-     * @param fromStart true: the queue also delivers the records that the topic contains already; false: only new ones
+     * @param fromStart whether to deliver the records already in the topic, rather than only new ones
      */
     public QueueSummary create(String queue, String topic, boolean fromStart, QueueSettings settings) {
         return summary(brokers.call(
@@ -73,8 +72,8 @@ public final class Queues {
     }
 
     /**
-     * Creates a queue together with its topic, which has one partition. This takes one step, and concurrent calls
-     * share a log entry. Producers publish to the topic.
+     * Creates a queue and its single-partition topic in one step. Concurrent calls are batched into one log entry.
+     * Producers publish to the topic.
      */
     public QueueSummary createWithTopic(String queue, String topic, QueueSettings settings) {
         return summary(brokers.call(
@@ -88,10 +87,7 @@ public final class Queues {
                 .getQueue());
     }
 
-    /**
-     * Creates the queue if no queue has this name. An existing queue is not changed. For programs that create the
-     * queues that they need at startup.
-     */
+    /** Creates the queue unless it exists. An existing queue is not changed. */
     public QueueSummary createIfAbsent(String queue, String topic, boolean fromStart, QueueSettings settings) {
         try {
             return create(queue, topic, fromStart, settings);
@@ -136,9 +132,7 @@ public final class Queues {
                 wire.getLogEnd());
     }
 
-    /**
-     * Returns for each partition why its messages are not delivered. Requests this from the leaders of the partitions.
-     */
+    /** Queries the partition leaders for the delivery status of each partition, to diagnose a stalled queue. */
     public List<QueueReason> explain(String queue) {
         ExplainQueueRequest request =
                 ExplainQueueRequest.newBuilder().setQueue(queue).build();
@@ -188,7 +182,7 @@ public final class Queues {
                 wire.getMessage());
     }
 
-    /** Changes the settings of a queue, except for the duration of its leases. */
+    /** Changes a queue's configuration. The lease duration cannot be changed. */
     public QueueSummary alter(String queue, QueueSettings settings) {
         return summary(brokers.call(
                         Unary.ALTER_QUEUE,
@@ -200,10 +194,10 @@ public final class Queues {
     }
 
     /**
-     * Deletes a queue. The messages stay in the topic.
+     * Deletes a queue. Its messages remain in the topic.
      *
-     * @param force true: also deletes a queue that has dead messages; false: this throws an
-     *     {@link InvalidRequestException}
+     * @param force whether to delete a queue that has dead-lettered messages
+     * @throws InvalidRequestException if it has such messages and {@code force} is false
      */
     public void delete(String queue, boolean force) {
         var unused = brokers.call(
@@ -212,9 +206,9 @@ public final class Queues {
     }
 
     /**
-     * Deletes a queue together with its topic and all its messages. The topic must have no other queues.
+     * Deletes a queue and its topic, including all messages. The topic must have no other queues.
      *
-     * @param force as for {@link #delete}
+     * @param force see {@link #delete}
      */
     public void deleteWithTopic(String queue, boolean force) {
         var unused = brokers.call(
@@ -226,18 +220,12 @@ public final class Queues {
                         .build());
     }
 
-    /**
-     * Returns dead and expired messages with their keys, values and headers, at most {@code limit} from all partitions
-     * together.
-     */
+    /** Returns up to {@code limit} dead-lettered and expired messages from all partitions, with their content. */
     public List<BrowsedMessage> dead(String queue, int limit) {
         return browse(queue, true, limit);
     }
 
-    /**
-     * Returns messages that were returned to the queue and are still active. They wait for their next attempt, or are
-     * leased to a worker again.
-     */
+    /** Returns requeued messages that await their next attempt or are leased again. */
     public List<BrowsedMessage> returned(String queue, int limit) {
         return browse(queue, false, limit);
     }
@@ -286,29 +274,28 @@ public final class Queues {
     }
 
     /**
-     * Selects the dead messages to redrive.
+     * Selects the dead-lettered messages to redrive.
      *
-     * @param reason only messages whose reason contains this text; empty: all
-     * @param limit the maximum number of messages; 0: all
-     * @param keepFailures true: the messages keep their failure counts; false: the counts restart at 0
+     * @param reason only messages whose reason contains this string; empty for all
+     * @param limit the maximum number of messages; 0 for no limit
+     * @param keepFailures whether to keep the failure counts instead of resetting them to 0
      */
     public record Redrive(String reason, long limit, boolean keepFailures) {
         public static final Redrive ALL = new Redrive("", 0, false);
     }
 
-    /** Redrives dead messages: the queue delivers them again, from their existing offsets. Returns their number. */
+    /** Requeues dead-lettered messages at their original offsets, and returns their number. */
     public long redrive(String queue, Redrive which) {
         return redrive(queue, which, false);
     }
 
-    /** Returns how many messages {@link #redrive} would deliver again, without changing anything. */
+    /** Returns how many messages {@link #redrive} would requeue, without changing anything. */
     public long planRedrive(String queue, Redrive which) {
         return redrive(queue, which, true);
     }
 
     /**
-     * Redrives messages of one partition as {@link #redrive} does, starting at an offset. For redriving many messages
-     * in small steps.
+     * Like {@link #redrive}, for one partition and starting at an offset. Use it to redrive in small steps.
      *
      * @return the number of messages, and the offset at which to continue if the limit was reached
      */
@@ -324,7 +311,7 @@ public final class Queues {
                 response.hasNextOffset() ? OptionalLong.of(response.getNextOffset()) : OptionalLong.empty());
     }
 
-    /** @param next the offset at which to continue; empty: there are no more messages */
+    /** The result of one redrive step. {@code next} is the offset at which to continue, or empty at the end. */
     public record RedriveStep(long messages, OptionalLong next) {}
 
     private static RedriveQueueRequest.Builder redriveRequest(String queue, Redrive which) {
@@ -343,17 +330,15 @@ public final class Queues {
     }
 
     /**
-     * Rewinds a queue: messages from a position onwards that are done are delivered again. Workers may run meanwhile.
-     * Messages that are leased, waiting or dead do not change. The last call takes precedence: a rewind to the end
-     * cancels one that is in progress.
+     * Replays completed messages from an offset or a time, even while workers are active. Leased, waiting and
+     * dead-lettered messages are not affected. Each call replaces the previous one, so a rewind to the end cancels a
+     * rewind in progress.
      */
     public List<QueueRewind> rewind(String queue, StartAt to) {
         return rewind(rewindRequest(queue).setPoint(Wire.startPoint(to)));
     }
 
-    /**
-     * Rewinds as {@link #rewind(String, StartAt)} does, to the first message that was published at most this long ago.
-     */
+    /** Like {@link #rewind(String, StartAt)}, to the first message that is no older than {@code back}. */
     public List<QueueRewind> rewind(String queue, Duration back) {
         return rewind(rewindRequest(queue).setBackMillis(back.toMillis()));
     }
@@ -379,8 +364,8 @@ public final class Queues {
     }
 
     /**
-     * Discards all messages that wait before a position, and returns their number. Workers may finish the messages that
-     * they have leased, but these are not retried. {@link #rewind} restores discarded messages.
+     * Discards the waiting messages before the given point, and returns their number. Leased messages can still be
+     * completed but are not retried. {@link #rewind} restores discarded messages.
      */
     public long purge(String queue, StartAt before) {
         return purge(purgeRequest(queue).setBefore(Wire.startPoint(before)));
@@ -392,9 +377,9 @@ public final class Queues {
     }
 
     /**
-     * Discards dead and expired messages permanently. They stay in the topic.
+     * Permanently discards dead-lettered and expired messages from the queue. They remain in the topic.
      *
-     * @param reason only messages whose reason contains this text; empty: all
+     * @param reason only messages whose reason contains this string; empty for all
      */
     public long purgeDead(String queue, String reason) {
         return purge(purgeRequest(queue).setDead(true).setReason(reason));
@@ -414,11 +399,10 @@ public final class Queues {
     }
 
     /**
-     * Parks a key: its messages are not delivered until {@link #unpark}. A worker may finish a message of the key that
-     * it has leased.
+     * Suspends delivery for a key until {@link #unpark}. A message that is already leased can still be completed.
      *
-     * @param reason a text for operators
-     * @return false if the key was parked already
+     * @param reason free text for operators
+     * @return false if the key was already parked
      */
     public boolean park(String queue, byte[] key, String reason) {
         return brokers.call(
@@ -443,16 +427,18 @@ public final class Queues {
     }
 
     /**
-     * Changes the delivery time of a delayed message: the queue delivers it this long from now. Throws an
-     * {@link InvalidRequestException} if a worker has received the message already.
+     * Reschedules a delayed message for delivery after {@code delay}, counted from now.
+     *
+     * @throws InvalidRequestException if the message was already delivered
      */
     public void postpone(String queue, int partition, long offset, Duration delay) {
         postpone(postponeRequest(queue, partition, offset).setDelayMillis(delay.toMillis()));
     }
 
     /**
-     * Cancels a delayed message: the queue never delivers it. Throws an {@link InvalidRequestException} if a worker has
-     * received the message already.
+     * Cancels a delayed message, so that it is never delivered.
+     *
+     * @throws InvalidRequestException if the message was already delivered
      */
     public void cancel(String queue, int partition, long offset) {
         postpone(postponeRequest(queue, partition, offset).setCancel(true));

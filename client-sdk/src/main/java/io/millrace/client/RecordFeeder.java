@@ -66,7 +66,8 @@ final class RecordFeeder {
         boolean isFull = queue.left(partition) >= maxParked;
         if (isFull && paused.add(partition)) {
             LOG.warn(
-                    "{}: {} records wait behind parked keys; no more are read until some are released",
+                    "Paused partition {}: {} records are blocked by parked keys. Retry or skip some keys to"
+                            + " resume",
                     partition,
                     maxParked);
             consumer.pause(Set.of(partition));

@@ -1,9 +1,9 @@
 package io.millrace.client;
 
 /**
- * Partition, offset and timestamp of an acknowledged record, which is on the disks of a majority of the replicas.
+ * The metadata of an acknowledged record, which has been fsynced on a majority of replicas.
  *
- * @param duplicate the record had been stored before, by an attempt whose response was lost or under the same message
- *     id; the offset is that of the first one
+ * @param duplicate whether the record was already stored, by an earlier attempt or under the same message id; the
+ *     offset is then that of the first copy
  */
 public record RecordMetadata(String topic, int partition, long offset, long timestampMillis, boolean duplicate) {}

@@ -1,10 +1,10 @@
 package io.millrace.client;
 
 /**
- * The result of a reset on one partition, planned or done.
+ * The planned or actual result of an offset reset for one partition.
  *
- * @param problem why the position is not changed; empty: it is changed
- * @param before -1 if there is a problem
- * @param after -1 if there is a problem
+ * @param problem why the offset was not changed; empty on success
+ * @param before the old offset, or -1 on failure
+ * @param after the new offset, or -1 on failure
  */
 public record ResetPosition(TopicPartition topicPartition, String problem, long before, long after) {}

@@ -3,7 +3,7 @@ package io.millrace.client;
 import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster cannot respond now, and nothing was written. The same call may succeed after a pause. */
+/** The cluster is temporarily unavailable, and nothing was written. The call can be retried after a backoff. */
 public final class RetriableException extends MillraceException {
     private static final long serialVersionUID = 1L;
 

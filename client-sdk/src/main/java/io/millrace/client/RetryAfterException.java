@@ -12,18 +12,18 @@ public final class RetryAfterException extends RuntimeException {
     private RetryAfterException(String reason, Duration delay, boolean isFailure) {
         super(reason);
         if (delay.isNegative()) {
-            throw new IllegalArgumentException("a delay of " + delay);
+            throw new IllegalArgumentException("delay must not be negative: " + delay);
         }
         this.delay = delay;
         this.isFailure = isFailure;
     }
 
-    /** Returns an exception for a message that has failed; it counts as a failure. */
+    /** Returns an exception that retries the message and counts a failure. */
     public static RetryAfterException failed(String reason, Duration delay) {
         return new RetryAfterException(reason, delay, true);
     }
 
-    /** Returns an exception for a valid message that was delivered too early; it does not count as a failure. */
+    /** Returns an exception that postpones the message without counting a failure. */
     public static RetryAfterException notYet(String reason, Duration delay) {
         return new RetryAfterException(reason, delay, false);
     }

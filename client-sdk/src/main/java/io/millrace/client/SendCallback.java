@@ -3,9 +3,8 @@ package io.millrace.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the result of a send, once. It is called on a thread of the producer, so it must return soon and must not
- * block. In particular it must not call {@link Producer#flush}, or a {@link Producer#send} that may wait for space in
- * the buffer.
+ * Receives the result of a send, exactly once. It runs on a producer thread and must not block. In particular, it must
+ * not call {@link Producer#flush}, or a {@link Producer#send} that may block on a full buffer.
  */
 @FunctionalInterface
 public interface SendCallback {

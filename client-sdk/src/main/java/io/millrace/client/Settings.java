@@ -72,7 +72,7 @@ final class Settings {
         try {
             return Long.valueOf(text);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("'" + text + "' is not a whole number", e);
+            throw new IllegalArgumentException("'" + text + "' is not an integer", e);
         }
     }
 
@@ -101,7 +101,7 @@ final class Settings {
     void finish() {
         if (!rest.isEmpty()) {
             throw new IllegalArgumentException(
-                    "unknown settings " + new TreeSet<>(rest.keySet()) + "; known are " + known);
+                    "unknown settings " + new TreeSet<>(rest.keySet()) + "; valid settings are " + known);
         }
     }
 

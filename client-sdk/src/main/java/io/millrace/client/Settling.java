@@ -18,7 +18,7 @@ record Settling(WorkQueue queue, PoisonPolicy policy) {
             queue.finished(item);
         } else if (queue.failed(item, error instanceof PoisonException)) {
             LOG.debug(
-                    "{}: offset {} failed",
+                    "Handler failed for the record in {} at offset {}",
                     item.record().topicPartition(),
                     item.record().offset(),
                     error);
@@ -41,7 +41,8 @@ record Settling(WorkQueue queue, PoisonPolicy policy) {
             queue.finished(item);
         } else {
             LOG.warn(
-                    "{}: offset {} has failed {} times; its key is parked, the position does not pass it",
+                    "Record in {} at offset {} failed {} times; its key is parked, and the committed offset"
+                            + " will not advance past it",
                     record.topicPartition(),
                     record.offset(),
                     item.failures(),

@@ -2,7 +2,7 @@ package io.millrace.client;
 
 import java.time.Instant;
 
-/** A position in a partition at which reading begins. */
+/** Where to start reading in a partition. */
 public sealed interface StartAt {
 
     static StartAt start() {
@@ -22,10 +22,10 @@ public sealed interface StartAt {
         return new Time(instant);
     }
 
-    /** The first record that can be read. */
+    /** The log start: the first readable record. */
     record Start() implements StartAt {}
 
-    /** The end: the offset after the last record that can be read. */
+    /** The log end: the offset after the last readable record. */
     record End() implements StartAt {}
 
     /** The record with this offset. */
@@ -37,6 +37,6 @@ public sealed interface StartAt {
         }
     }
 
-    /** The first record whose timestamp is at or after the instant, in milliseconds; the end if there is none. */
+    /** The first record with a timestamp at or after the instant (to the millisecond), or else the log end. */
     record Time(Instant instant) implements StartAt {}
 }

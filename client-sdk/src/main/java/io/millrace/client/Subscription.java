@@ -12,12 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers records to a handler as they arrive, until it is closed: see {@link MillraceClient#subscribe}. Thread safe.
+ * Delivers records to a handler until it is closed; see {@link MillraceClient#subscribe}. Thread safe.
  *
- * <p>Records of one key are handled in order, one at a time. Records without a key are independent of each other. The
- * group's committed position never passes an unfinished record. Records that were finished ahead of that position are
- * committed as well. So after a restart, only records that were finished within the last commit interval are handled
- * again.
+ * <p>Records with the same key are handled one at a time, in order. Records without a key are handled independently.
+ * The committed offset never advances past an unprocessed record, but the commit also lists the records processed
+ * beyond it. After a restart, only the records processed within the last commit interval are handled again.
  */
 public final class Subscription implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
@@ -80,7 +79,7 @@ public final class Subscription implements AutoCloseable {
         if (failure == null) {
             ended.complete(null);
         } else {
-            LOG.error("A subscription has ended", failure);
+            LOG.error("Subscription stopped because of an error", failure);
             ended.completeExceptionally(failure);
         }
     }
@@ -103,7 +102,7 @@ public final class Subscription implements AutoCloseable {
     private void finish() {
         queue.retire();
         if (!queue.awaitQuiet(drainTimeout.toNanos())) {
-            LOG.warn("Handlers that still run are interrupted: they have had {}", drainTimeout);
+            LOG.warn("Interrupting handlers that are still running after the drain timeout of {}", drainTimeout);
             workers.forEach(Thread::interrupt);
             queue.awaitQuiet(INTERRUPTED_NANOS);
         }
@@ -116,45 +115,36 @@ public final class Subscription implements AutoCloseable {
         }
     }
 
-    /** Returns the number of records that were read and are not finished. Records of parked keys do not count. */
+    /** Returns the number of records read but not yet processed, excluding those of parked keys. */
     public int inFlight() {
         return queue.inFlight();
     }
 
-    /**
-     * Returns the number of offsets between the positions and the ends of all partitions, as of the last commit
-     * interval. It is never negative.
-     */
+    /** Returns the total lag of all partitions as of the last commit interval, in offsets. Never negative. */
     public long lag() {
         return allotment.lag();
     }
 
-    /** Returns the parked keys: each has a record that has failed permanently. */
+    /** Returns the keys that are parked because a record failed permanently. */
     public List<ParkedKey> parked() {
         return queue.parked();
     }
 
-    /**
-     * Soon retries the failed record of a parked key, and then handles the records behind it. Does nothing if the key
-     * is not parked any more.
-     */
+    /** Asynchronously retries a parked key's failed record and resumes the key. Does nothing if it is not parked. */
     public void retry(ParkedKey key) {
         intake.order(() -> intake.resume(key, false));
     }
 
-    /**
-     * Discards the failed record of a parked key, and soon handles the records behind it. Does nothing if the key is
-     * not parked any more.
-     */
+    /** Asynchronously skips a parked key's failed record and resumes the key. Does nothing if it is not parked. */
     public void skip(ParkedKey key) {
         intake.order(() -> intake.resume(key, true));
     }
 
     /**
-     * Waits until the subscription has ended, because another thread has closed it or because it has failed.
+     * Waits until the subscription is closed by another thread or fails.
      *
-     * @throws MillraceException if the subscription has failed, such as {@link FencedException} if another member has
-     *     claimed its partitions
+     * @throws MillraceException if it failed, for example with {@link FencedException} because another consumer claimed
+     *     its partitions
      */
     public void await() throws InterruptedException {
         try {
@@ -165,10 +155,10 @@ public final class Subscription implements AutoCloseable {
     }
 
     /**
-     * Waits as {@link #await()} does, at most for the timeout.
+     * Like {@link #await()}, with a timeout.
      *
      * @return false if the subscription is still running
-     * @throws MillraceException if the subscription has failed
+     * @throws MillraceException if it failed
      */
     public boolean await(Duration timeout) throws InterruptedException {
         try {
@@ -200,9 +190,8 @@ public final class Subscription implements AutoCloseable {
     }
 
     /**
-     * Stops starting handlers, waits for running ones up to the drain timeout, and commits the finished records.
-     * Returns when all of this is done, or at once if a handler calls it. Does not throw an earlier failure of the
-     * subscription: {@link #await} does.
+     * Stops delivery, waits up to the drain timeout for running handlers, and commits the processed records. If called
+     * from a handler, it returns immediately. Earlier failures are thrown by {@link #await}, not by this method.
      */
     @Override
     public void close() {

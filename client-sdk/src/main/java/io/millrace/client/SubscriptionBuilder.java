@@ -14,8 +14,8 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures how records are handled; {@link #handle} starts the subscription. A setting that is not set keeps its
- * default. Settings can also be set {@linkplain #with by key}; the methods name the keys. Not thread safe.
+ * Configures a subscription; {@link #handle} starts it. Settings can also be passed as {@linkplain #with properties},
+ * using the keys given with each method. Not thread safe.
  */
 public final class SubscriptionBuilder {
     private final MillraceClient client;
@@ -46,10 +46,9 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Joins this consumer group ({@code group}). The subscription shares the partitions with the other members, resumes
-     * at the group's committed positions, and commits to them. Members may join and leave at any time; only the
-     * partitions that move pause meanwhile. There is no limit on the time that a handler takes. Without a group, the
-     * subscription reads all partitions and commits nothing.
+     * Sets the consumer group ({@code group}). The subscription shares the partitions with the other members, resumes
+     * from the committed offsets, and commits its progress. A rebalance pauses only the partitions that move. There is
+     * no limit on processing time. Without a group, the subscription reads all partitions and does not commit.
      */
     public SubscriptionBuilder group(String name) {
         this.group = name;
@@ -57,9 +56,8 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Sets a static name for this member that survives a restart of the process, such as a host name
-     * ({@code instance}). A new member with the same name immediately receives the partitions of the previous one. The
-     * previous member is fenced if it is still running.
+     * Sets a static membership name that survives restarts, such as a host name ({@code instance}). A new member with
+     * the same name fences the previous one and takes over its partitions immediately.
      */
     public SubscriptionBuilder instance(String name) {
         this.instance = name;
@@ -67,8 +65,8 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Sets the rack in which this member runs ({@code rack}). The group prefers to assign it partitions with a nearby
-     * leader, if no other member is worse off for it.
+     * Sets this member's rack ({@code rack}). The group prefers to assign it partitions with a nearby leader, unless
+     * that disadvantages another member.
      */
     public SubscriptionBuilder rack(String name) {
         this.rack = name;
@@ -76,9 +74,8 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Sets the session timeout ({@code session.timeout.millis}). If the group receives no heartbeat from this process
-     * for this long, it assigns the partitions to other members. 0, the default, selects the timeout of the broker: 10
-     * s.
+     * Sets the session timeout ({@code session.timeout.millis}). If the coordinator receives no heartbeat within this
+     * time, it reassigns the member's partitions. Default: 0, which selects the broker's default of 10 s.
      */
     public SubscriptionBuilder sessionTimeout(Duration timeout) {
         this.sessionTimeout = Settings.within("session.timeout.millis", timeout, Duration.ZERO, Duration.ofMinutes(30));
@@ -86,9 +83,9 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Sets how long this member may keep a partition that is to move to another one ({@code handover.timeout.millis}).
-     * During this time, its handlers finish the records that they have begun. After the timeout the partition moves in
-     * any case, and the new owner handles again what was not committed. 0, the default: no limit.
+     * Sets how long this member may take to finish its records on a revoked partition
+     * ({@code handover.timeout.millis}). The partition is then reassigned, and the new owner reprocesses uncommitted
+     * records. Default: 0, no limit.
      */
     public SubscriptionBuilder handoverTimeout(Duration timeout) {
         this.handoverTimeout = Settings.within("handover.timeout.millis", timeout, Duration.ZERO, Duration.ofDays(1));
@@ -96,56 +93,50 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Assigns partitions by their lag instead of by their number ({@code by.lag}). This applies to the whole group as
-     * soon as one member requests it. It is for groups that have a large backlog.
+     * Balances partitions by lag instead of by count ({@code by.lag}), which helps with a large backlog. Applies to the
+     * whole group if any member requests it.
      */
     public SubscriptionBuilder byLag() {
         this.isByLag = true;
         return this;
     }
 
-    /**
-     * Sets where reading begins for a group without positions, or for a subscription without a group. Default: at the
-     * start.
-     */
+    /** Sets where to start if there is no committed offset or no group. Default: the log start. */
     public SubscriptionBuilder from(StartAt place) {
         this.start = place;
         return this;
     }
 
-    /**
-     * Sets how many records are handled concurrently, each on a thread ({@code workers}). Default: 1, which handles all
-     * records in the order in which they are read.
-     */
+    /** Sets the number of handler threads ({@code workers}). Default: 1, which handles all records in read order. */
     public SubscriptionBuilder workers(int count) {
         this.workers = Settings.intWithin("workers", count, 1, 10_000);
         return this;
     }
 
-    /** Sets the maximum number of records that are read and not finished ({@code max.in.flight}). Default: 1000. */
+    /** Sets the maximum number of records read but not yet processed ({@code max.in.flight}). Default: 1000. */
     public SubscriptionBuilder maxInFlight(int records) {
         this.maxInFlight = Settings.intWithin("max.in.flight", records, 1, 1 << 20);
         return this;
     }
 
     /**
-     * Sets the maximum number of records behind parked keys per partition ({@code max.parked}). Reading of the
-     * partition pauses at this number, until some of the keys resume. Default: 100,000.
+     * Sets the maximum number of records per partition that are blocked by parked keys ({@code max.parked}). At this
+     * limit the partition is paused until some keys are resumed. Default: 100,000.
      */
     public SubscriptionBuilder maxParked(int records) {
         this.maxParked = Settings.intWithin("max.parked", records, 1, 1 << 20);
         return this;
     }
 
-    /** Sets how often a record is tried before it has failed permanently ({@code attempts}). Default: 5. */
+    /** Sets the number of attempts before a record fails permanently ({@code attempts}). Default: 5. */
     public SubscriptionBuilder attempts(int count) {
         this.attempts = Settings.intWithin("attempts", count, 1, Integer.MAX_VALUE);
         return this;
     }
 
     /**
-     * Sets the pause after the first failure and its maximum ({@code backoff.millis}, {@code backoff.max.millis}). The
-     * pause doubles with each failure. Only the key of the record waits; other keys continue. Default: 100 ms to 10 s.
+     * Sets the initial and maximum retry backoff ({@code backoff.millis}, {@code backoff.max.millis}). It doubles with
+     * each failure and delays only the failed record's key. Default: 100 ms to 10 s.
      */
     public SubscriptionBuilder backoff(Duration first, Duration longest) {
         this.backoff = Settings.within("backoff.millis", first, Duration.ofMillis(1), Duration.ofHours(1));
@@ -154,8 +145,8 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Sets how often positions are committed ({@code commit.interval.millis}). After a crash, records that were
-     * finished since the last commit are handled again. Default: 1 s.
+     * Sets how often offsets are committed ({@code commit.interval.millis}). After a crash, records processed since the
+     * last commit are handled again. Default: 1 s.
      */
     public SubscriptionBuilder commitInterval(Duration interval) {
         this.commitInterval =
@@ -173,10 +164,9 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Copies each record that has failed permanently to a dead-letter topic ({@code dead.letter.topic}); its key then
-     * continues. The copy has the origin, the number of attempts and the error in the headers
-     * {@code millrace-dead-origin}, {@code -attempts} and {@code -error}. By default no record is discarded: the key is
-     * {@linkplain Subscription#parked parked}.
+     * Copies permanently failed records to a dead-letter topic ({@code dead.letter.topic}) and continues with their
+     * keys. The headers {@code millrace-dead-origin}, {@code -attempts} and {@code -error} describe the failure. By
+     * default the key is {@linkplain Subscription#parked parked} instead.
      */
     public SubscriptionBuilder deadLettersTo(String topic) {
         this.deadLetterTopic = topic;
@@ -184,23 +174,24 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Discards each record that has failed permanently, and logs a warning ({@code skip.poison}). By default its key is
-     * {@linkplain Subscription#parked parked}.
+     * Skips permanently failed records and logs a warning ({@code skip.poison}). By default the key is {@linkplain
+     * Subscription#parked parked} instead.
      */
     public SubscriptionBuilder skipPoison() {
         this.skipsPoison = true;
         return this;
     }
 
-    /** Sets how records are fetched. Default: {@link ClientConfig#consumer()}. */
+    /** Sets the consumer configuration. Default: {@link ClientConfig#consumer()}. */
     public SubscriptionBuilder fetching(ConsumerConfig config) {
         this.consumer = config;
         return this;
     }
 
     /**
-     * Reads settings by key; durations are in whole milliseconds. Throws {@link IllegalArgumentException} for an
-     * unknown key or an invalid value.
+     * Applies settings from properties, with durations in milliseconds.
+     *
+     * @throws IllegalArgumentException for an unknown key or an invalid value
      */
     public SubscriptionBuilder with(Map<String, String> properties) {
         Settings settings = new Settings(properties);
@@ -228,10 +219,10 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Starts the subscription: it reads records and passes them to the handler.
+     * Starts the subscription.
      *
-     * @throws MillraceException if a topic is unknown. A later error ends the subscription, and
-     *     {@link Subscription#await} throws it
+     * @throws MillraceException if a topic does not exist. Later errors stop the subscription and are thrown by
+     *     {@link Subscription#await}
      */
     public Subscription handle(RecordHandler handler) {
         RecordHandler intercepted = client.interceptors().around(handler);
@@ -240,18 +231,17 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Starts the subscription as {@link #handle(RecordHandler)} does, with typed keys and values. A record whose key or
-     * value cannot be decoded becomes a poison record at once.
+     * Like {@link #handle(RecordHandler)}, with typed keys and values. A record that cannot be decoded fails
+     * permanently, without retries.
      */
     public <K, V> Subscription handle(Codec<K> keys, Codec<V> values, TypedHandler<K, V> handler) {
         return handle(record -> handler.handle(new TypedRecord<>(record, keys, values)));
     }
 
     /**
-     * Returns the records as a publisher for reactive libraries. Each subscriber reads independently, from its
-     * subscription to its cancellation. A record stays unfinished until its {@link Delivery} is finished or has failed;
-     * until then, the next record of its key waits. At most {@link #maxInFlight} records are unfinished. The number of
-     * workers has no effect, and interceptors are not called.
+     * Returns the records as a reactive stream. Each subscriber reads independently until it cancels. A record is in
+     * flight, and blocks the next record with its key, until its {@link Delivery} is finished or failed. At most
+     * {@link #maxInFlight} records are in flight. The number of workers is ignored, and interceptors are not called.
      */
     public Flow.Publisher<Delivery> publish() {
         return subscriber -> {
@@ -273,7 +263,7 @@ public final class SubscriptionBuilder {
      */
     private Subscription begin(BiFunction<WorkQueue, Settling, List<Runnable>> work, Runnable afterwards) {
         if (skipsPoison && deadLetterTopic != null) {
-            throw new IllegalArgumentException("skip.poison and dead.letter.topic exclude each other");
+            throw new IllegalArgumentException("skip.poison and dead.letter.topic are mutually exclusive");
         }
         Consumer reader = client.reader(consumer);
         try {

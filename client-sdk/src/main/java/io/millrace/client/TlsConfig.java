@@ -6,15 +6,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a client uses TLS. All files are in PEM. The client reads them again for each connection, so they can be replaced
- * while it runs. Immutable.
+ * The immutable TLS configuration of a client. All files are PEM. They are reloaded for each connection, so they can be
+ * replaced while the client runs.
  *
- * @param authorities {@code tls.authorities}: certificates of the authorities that issue the brokers' certificates; null:
- *     those that Java knows
- * @param certificate {@code tls.certificate}: of this client, for servers that request one; null: none
- * @param key {@code tls.key}: private key of the certificate: in PEM, not encrypted; null: none
- * @param serverName {@code tls.server-name}: a name in the brokers' certificates, for a client that connects to another
- *     one; empty: the name or address that it connects to
+ * @param authorities {@code tls.authorities}: the trusted CA certificates; null for the JVM's trust store
+ * @param certificate {@code tls.certificate}: the client certificate for mutual TLS, or null
+ * @param key {@code tls.key}: its unencrypted private key, or null
+ * @param serverName {@code tls.server-name}: the name to verify in broker certificates; if empty, the host that the
+ *     client connects to
  */
 public record TlsConfig(
         @Nullable Path authorities,
@@ -23,16 +22,16 @@ public record TlsConfig(
         String serverName) {
     public TlsConfig {
         if ((certificate == null) != (key == null)) {
-            throw new IllegalArgumentException("tls.certificate and tls.key belong together: set both or none");
+            throw new IllegalArgumentException("tls.certificate and tls.key must be set together");
         }
     }
 
-    /** Returns the configuration for brokers whose certificates come from an authority that Java knows. */
+    /** Returns a configuration that uses the JVM's trust store. */
     public static TlsConfig standard() {
         return new TlsConfig(null, null, null, "");
     }
 
-    /** Returns the configuration for brokers whose certificates come from the authorities in this file. */
+    /** Returns a configuration that trusts the CA certificates in this file. */
     public static TlsConfig of(Path authorities) {
         return new TlsConfig(authorities, null, null, "");
     }

@@ -29,7 +29,7 @@ sealed interface TokenSource extends Supplier<String> {
             try {
                 return Files.readString(file).trim();
             } catch (IOException e) {
-                throw new UncheckedIOException("the token in " + file + " cannot be read: " + e, e);
+                throw new UncheckedIOException("cannot read the token file " + file + ": " + e, e);
             }
         }
     }

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The state of a topic, as the cluster knows it.
+ * The state of a topic.
  *
- * @param id 32 hexadecimal digits; a topic that is deleted and created again has a new id
- * @param partitions sorted by partition number
- * @param config settings that were set explicitly
- * @param effectiveConfig all settings with their current values
+ * @param id 32 hexadecimal digits; a recreated topic has a new id
+ * @param partitions the partitions, sorted by number
+ * @param config the explicitly set configuration
+ * @param effectiveConfig the full configuration, including defaults
  */
 public record TopicDescription(
         String name,

@@ -4,7 +4,7 @@ package io.millrace.client;
 public record TopicPartition(String topic, int partition) implements Comparable<TopicPartition> {
     public TopicPartition {
         if (topic.isEmpty()) {
-            throw new IllegalArgumentException("topic is empty");
+            throw new IllegalArgumentException("topic must not be empty");
         }
         if (partition < 0) {
             throw new IllegalArgumentException("partition must be 0 or more, not " + partition);

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Propagates the trace context from the sender of a record to its handler, in the record's headers. It has no
- * dependency on a tracing library and works with any. With OpenTelemetry:
+ * Propagates the trace context from producer to handler in record headers. It works with any tracing library and
+ * depends on none. With OpenTelemetry:
  *
  * <pre>{@code
  * TextMapPropagator w3c = W3CTraceContextPropagator.getInstance();
@@ -27,9 +27,11 @@ public final class TraceHeaders implements Interceptor {
     private final Function<Map<String, String>, AutoCloseable> activate;
 
     /**
-     * @param names names of the headers that carry a trace context
-     * @param inject writes the current trace context into headers; writes nothing if there is none
-     * @param activate makes the trace context of these headers the current one, until its result is closed
+     * Creates the interceptor.
+     *
+     * @param names the names of the trace context headers
+     * @param inject writes the current trace context, if any, into the headers
+     * @param activate makes the trace context in the headers current until the returned object is closed
      */
     public TraceHeaders(
             Collection<String> names,

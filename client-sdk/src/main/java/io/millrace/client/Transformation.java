@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Reads records for a group and stores their results exactly once, whichever process crashes. The position of the group
- * advances atomically with the written records.
+ * An exactly-once read-process-write step. Output records and the group's offsets are written atomically, so a crash
+ * neither loses nor duplicates results.
  *
  * <pre>{@code
  * Consumer consumer = client.newConsumer();
@@ -22,8 +22,8 @@ import java.util.function.Function;
  * }
  * }</pre>
  *
- * <p>The results for a partition's records must be in that partition's shard. Create their topic with
- * {@link NewTopic#beside}, and use the same keys, or none. Only the consumer's thread may use a transformation.
+ * <p>Output records must be in the same shard as their input partition: create the output topic with
+ * {@link NewTopic#beside}, and keep the keys or omit them. Use a transformation only on the consumer's thread.
  */
 public final class Transformation {
     private final AtomicWrites writes;
@@ -43,10 +43,10 @@ public final class Transformation {
     }
 
     /**
-     * Transforms the records of one {@link Consumer#poll}. It may be called again after any exception: records without
-     * stored results are read again, others are not.
+     * Transforms the records of one {@link Consumer#poll}. Safe to call again after any exception: only the records
+     * whose results were not stored are read again.
      *
-     * @return how many records were read and are settled by this call
+     * @return the number of input records processed and committed
      */
     public int run(Duration timeout) {
         Map<TopicPartition, List<ConsumerRecord>> open = new LinkedHashMap<>();

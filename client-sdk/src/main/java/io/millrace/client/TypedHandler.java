@@ -1,6 +1,6 @@
 package io.millrace.client;
 
-/** A {@link RecordHandler} for records with keys and values of the application's own types. */
+/** A {@link RecordHandler} for typed keys and values. */
 @FunctionalInterface
 public interface TypedHandler<K, V> {
     void handle(TypedRecord<K, V> record) throws Exception;

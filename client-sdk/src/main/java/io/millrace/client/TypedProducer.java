@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends typed keys and values to one topic, through a {@link Producer}. The caller flushes and closes that producer.
- * Thread safe.
+ * Sends typed keys and values to one topic through a {@link Producer}, which the caller must flush and close. Thread
+ * safe.
  */
 public final class TypedProducer<K, V> {
     private final Producer producer;
@@ -21,19 +21,19 @@ public final class TypedProducer<K, V> {
         this.values = values;
     }
 
-    /** Sends a record as {@link Producer#send(ProducerRecord)} does. Throws if the key or value cannot be encoded. */
+    /** Like {@link Producer#send(ProducerRecord)}. Also throws if the key or value cannot be encoded. */
     public CompletableFuture<RecordMetadata> send(@Nullable K key, @Nullable V value) {
         return producer.send(record(key, value));
     }
 
-    /** Sends a record as {@link Producer#send(ProducerRecord, SendCallback)} does. */
+    /** Like {@link Producer#send(ProducerRecord, SendCallback)}. */
     public void send(@Nullable K key, @Nullable V value, SendCallback callback) {
         producer.send(record(key, value), callback);
     }
 
     /**
-     * Returns the record that {@link #send} would send. The caller can add a timestamp, a partition or headers, and
-     * send it with the {@link Producer}.
+     * Encodes a record without sending it, so that the caller can add a timestamp, partition or headers and pass it to
+     * the {@link Producer}.
      */
     public ProducerRecord record(@Nullable K key, @Nullable V value) {
         return new ProducerRecord(

@@ -14,12 +14,12 @@ public final class TypedRecord<K, V> {
         this.values = values;
     }
 
-    /** @throws PoisonException if the key cannot be decoded */
+    /** Decodes the key. Throws {@link PoisonException} if it cannot be decoded. */
     public @Nullable K key() {
         return decode(keys, record.key(), "key");
     }
 
-    /** @throws PoisonException if the value cannot be decoded */
+    /** Decodes the value. Throws {@link PoisonException} if it cannot be decoded. */
     public @Nullable V value() {
         return decode(values, record.value(), "value");
     }
@@ -37,7 +37,7 @@ public final class TypedRecord<K, V> {
             return codec.decode(bytes);
         } catch (RuntimeException e) {
             throw new PoisonException(
-                    "the " + what + " of " + record.topicPartition() + " offset " + record.offset()
+                    "the " + what + " of " + record.topicPartition() + " at offset " + record.offset()
                             + " cannot be decoded: " + e.getMessage(),
                     e);
         }

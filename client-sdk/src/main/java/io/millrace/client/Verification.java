@@ -2,16 +2,17 @@ package io.millrace.client;
 
 import java.util.List;
 
-/** The result of a comparison of replicas, see {@link Admin#verifyReplicas}. */
+/** The request and result types of {@link Admin#verifyReplicas}. */
 public final class Verification {
     private Verification() {}
 
     /**
-     * What to compare.
+     * What to verify.
      *
-     * @param topic empty: all topics
-     * @param deep true: reads all stored data on every replica; false: only compares what was appended
-     * @param bytesPerSecond maximum read rate of each replica, if deep; 0: no limit
+     * @param topic the topic, or empty for all
+     * @param deep whether to read all stored data on every replica, rather than only compare the checksums of what was
+     *     appended
+     * @param bytesPerSecond the maximum read rate per replica in a deep verification; 0 for no limit
      */
     public record Request(String topic, boolean deep, long bytesPerSecond) {}
 
@@ -19,10 +20,10 @@ public final class Verification {
     public interface Listener {
         default void progress(Progress progress) {}
 
-        /** Called as soon as damage is found. */
+        /** Called as soon as corrupt data is found. */
         default void damaged(Damage damage) {}
 
-        /** Called for damage that the broker has repaired since its start, with data from another replica. */
+        /** Called for corrupt data that the broker has repaired from another replica since startup. */
         default void repaired(Damage damage) {}
 
         /** Called once for each shard. */
@@ -38,13 +39,12 @@ public final class Verification {
     public record Progress(int shardsDone, int shards, long bytesRead, double done) {}
 
     /**
-     * Stored bytes of one replica that differ from what was written.
+     * Corrupt data on one replica.
      *
-     * @param firstOffset with {@code lastOffset}, the extent that the broker fetches again from another replica
-     * @param from with {@code to}, the offsets of the extent that cannot be read, beginning with the first:
-     *     {@code [from, to)}
-     * @param file segment file of that broker
-     * @param position position in the file
+     * @param firstOffset with {@code lastOffset}, the extent that the broker restores from another replica
+     * @param from with {@code to}, the first unreadable offset range in the extent: {@code [from, to)}
+     * @param file the segment file on that broker
+     * @param position the byte position in the file
      */
     public record Damage(
             int shard,
@@ -61,21 +61,20 @@ public final class Verification {
 
     /** The result of comparing the replicas of a shard. */
     public enum Agreement {
-        /** All replicas have equal records. */
+        /** All replicas have identical records. */
         EQUAL,
         /** Some replicas have different records. */
         DIFFERENT,
-        /** The replicas have equal records, except for bytes that cannot be read. */
+        /** All readable records are identical, but some data is unreadable. */
         DAMAGED,
-        /** A replica could not be checked: no difference was found, but equality is not proved. */
+        /** No difference was found, but a replica could not be checked. */
         INCOMPLETE
     }
 
     /**
-     * The verdict on a shard.
+     * The result for one shard.
      *
-     * @param raftIndex index of the entry in the shard's log at which its replicas were compared; -1: they were not
-     *     compared
+     * @param raftIndex the log index at which the replicas were compared, or -1 if they were not compared
      */
     public record Shard(
             int id,
@@ -92,10 +91,10 @@ public final class Verification {
     }
 
     /**
-     * A replica in the comparison.
+     * The result for one replica.
      *
-     * @param problem why it was not compared; empty: it was
-     * @param repairedExtents number of extents that the broker has fetched again from another replica since its start
+     * @param problem why it was skipped; empty if it was compared
+     * @param repairedExtents the number of extents repaired from other replicas since the broker started
      */
     public record Replica(int broker, String problem, long bytesRead, int damagedExtents, long repairedExtents) {}
 
@@ -107,10 +106,10 @@ public final class Verification {
     }
 
     /**
-     * The data that a replica has of a partition.
+     * The state of a partition on one replica.
      *
-     * @param checksum checksum of everything that was appended, 16 hexadecimal digits
-     * @param storedChecksum checksum of the stored data; empty if not all of it was read
+     * @param checksum the checksum of all appended records, as 16 hexadecimal digits
+     * @param storedChecksum the checksum of the stored data; empty unless all of it was read
      */
     public record Held(int broker, long logStart, long logEnd, long records, String checksum, String storedChecksum) {}
 }

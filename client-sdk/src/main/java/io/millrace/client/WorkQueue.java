@@ -110,7 +110,7 @@ final class WorkQueue implements Handling {
     private Track<ConsumerRecord> track(TopicPartition partition) {
         Track<ConsumerRecord> found = tracks.get(partition);
         if (found == null) {
-            throw new IllegalStateException(partition + " is not being handled");
+            throw new IllegalStateException(partition + " is not being processed");
         }
         return found;
     }

@@ -45,6 +45,6 @@ class CodecTest {
         assertThat(typed.key()).isNull();
         assertThatThrownBy(typed::value)
                 .isInstanceOf(PoisonException.class)
-                .hasMessageContaining("value of t/1 offset 7");
+                .hasMessageContaining("value of t/1 at offset 7");
     }
 }

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
  * An error as a value: the plain form of {@code millrace.v1.ErrorDetail}. Immutable.
  *
  * @param code the error code
- * @param message a sentence for a person: what happened, and what to do next
+ * @param message a description of the error and how to resolve it
  * @param resource the affected resource, such as {@code topic/flights/3}; empty if there is no specific one
  * @param effect whether something was written
- * @param detail the figures of the errors that have some
+ * @param detail additional data, for the error codes that have any
  */
 public record Fault(
         ErrorCode code,
@@ -44,7 +44,7 @@ public record Fault(
         return code == ErrorCode.OFFSET_OUT_OF_RANGE && detail instanceof OffsetRange range && range.logEnd() < offset;
     }
 
-    /** The figures of some errors. */
+    /** Additional data of an error. */
     public sealed interface Detail permits LimitHit, OffsetRange, Owner, CorruptRange, Leader {}
 
     /** A limit was exceeded. {@code name} includes the unit, such as {@code max.batch.bytes}. */

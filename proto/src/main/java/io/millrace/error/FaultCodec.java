@@ -51,7 +51,7 @@ public final class FaultCodec {
         ErrorCode code = ErrorCode.of(wire.getCodeValue());
         String message = code.number() == wire.getCodeValue()
                 ? wire.getMessage()
-                : "(error " + wire.getCodeValue() + " of a newer version) " + wire.getMessage();
+                : "(error " + wire.getCodeValue() + " from a newer version) " + wire.getMessage();
         return new Fault(code, message, wire.getResource(), decode(wire.getEffect()), detail(code, wire));
     }
 

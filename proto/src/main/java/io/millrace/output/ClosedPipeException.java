@@ -10,6 +10,6 @@ public final class ClosedPipeException extends IOException {
     private static final long serialVersionUID = 1L;
 
     ClosedPipeException(IOException cause) {
-        super("the reader has closed the pipe", cause);
+        super("broken pipe", cause);
     }
 }

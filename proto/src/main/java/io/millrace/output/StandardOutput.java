@@ -87,7 +87,7 @@ public final class StandardOutput extends OutputStream {
     private IOException failed(IOException cause) {
         IOException first = isPipe.getAsBoolean()
                 ? new ClosedPipeException(cause)
-                : new IOException("cannot write: " + cause.getMessage(), cause);
+                : new IOException("cannot write the output: " + cause.getMessage(), cause);
         failure = first;
         return first;
     }

@@ -73,7 +73,7 @@ public final class OneCopy<T extends Message> implements Marshaller<T> {
         int length = stream.available();
         byte[] message = arrays.apply(length);
         if (stream.readNBytes(message, 0, length) != length) {
-            throw new EOFException("the message is shorter than its stream said");
+            throw new EOFException("the message is truncated");
         }
         return UnsafeByteOperations.unsafeWrap(message, 0, length);
     }

@@ -109,7 +109,7 @@ public final class BatchBuilder {
      */
     private int begin(long timestampMillis, int keyLength, int valueLength, List<RecordHeader> headers) {
         if (timestampMillis < -1) {
-            throw new IllegalArgumentException("The timestamp of a record is negative: " + timestampMillis);
+            throw new IllegalArgumentException("The record timestamp is negative: " + timestampMillis);
         }
         long timestampDelta = recordCount == 0 ? 0 : timestampMillis - baseTimestamp;
         long body = 1L
@@ -119,7 +119,8 @@ public final class BatchBuilder {
                 + sizeWithLength(valueLength)
                 + sizeOf(headers);
         if (size + MAX_VARINT + body > MAX_BYTES) {
-            throw new IllegalArgumentException("A batch is smaller than 2 GiB; the record has " + body + " bytes");
+            throw new IllegalArgumentException(
+                    "The batch would exceed the maximum size of 2 GiB with a record of " + body + " bytes");
         }
         reserve(MAX_VARINT + (int) body);
         int p = Varints.write(bytes, size, (int) body);
@@ -211,7 +212,7 @@ public final class BatchBuilder {
      */
     public ByteBuffer build(Compression compression, long producerId, short producerEpoch, int baseSequence) {
         if (recordCount == 0) {
-            throw new IllegalStateException("A batch has at least one record");
+            throw new IllegalStateException("A batch must contain at least one record");
         }
         ByteBuffer batch;
         if (compression == Compression.NONE) {

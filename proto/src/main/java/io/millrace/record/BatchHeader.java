@@ -44,7 +44,7 @@ public record BatchHeader(
     public static BatchHeader read(ByteBuffer buffer, int position) {
         BatchHeader header = readAhead(buffer, position);
         if (header.sizeInBytes > buffer.limit() - position) {
-            throw invalid("The batch says that it has " + header.sizeInBytes + " bytes; there are "
+            throw invalid("The batch is truncated: expected " + header.sizeInBytes + " bytes, found "
                     + (buffer.limit() - position));
         }
         return header;
@@ -58,16 +58,16 @@ public record BatchHeader(
             if (magic != BatchLayout.CURRENT_MAGIC) {
                 throw new InvalidBatchException(
                         ErrorCode.UNSUPPORTED_BATCH_FORMAT,
-                        "The record batch has magic " + magic + "; only magic 2 (Kafka 0.11 and later) is read");
+                        "The record batch has magic " + magic + "; only magic 2 (Kafka 0.11 and later) is supported");
             }
         }
         if (available < SIZE) {
-            throw invalid("A record batch begins with " + SIZE + " bytes; there are " + available);
+            throw invalid("The batch header is truncated: expected " + SIZE + " bytes, found " + available);
         }
         int length = BatchLayout.intAt(buffer, position + BatchLayout.LENGTH);
         if (length < SIZE - BatchLayout.LENGTH_COUNTS_FROM
                 || length > Integer.MAX_VALUE - BatchLayout.LENGTH_COUNTS_FROM) {
-            throw invalid("The length field of the batch is " + length);
+            throw invalid("Invalid batch length " + length);
         }
         BatchHeader header = new BatchHeader(
                 BatchLayout.longAt(buffer, position + BatchLayout.BASE_OFFSET),
@@ -89,13 +89,14 @@ public record BatchHeader(
     private void check() {
         Compression codec = Compression.forId(attributes & BatchLayout.CODEC_MASK);
         if (baseOffset < 0 || lastOffsetDelta < 0 || baseOffset > Long.MAX_VALUE - lastOffsetDelta) {
-            throw invalid("Base offset " + baseOffset + " and last offset delta " + lastOffsetDelta + " do not fit");
+            throw invalid("Invalid combination of base offset " + baseOffset + " and last offset delta "
+                    + lastOffsetDelta + " in the batch header");
         }
         if (recordCount < 0 || recordCount > lastOffsetDelta + 1L) {
-            throw invalid(recordCount + " records do not fit into the last offset delta " + lastOffsetDelta);
+            throw invalid(recordCount + " records are too many for a last offset delta of " + lastOffsetDelta);
         }
         if (codec == Compression.NONE && (long) recordCount * BatchLayout.SMALLEST_RECORD > sizeInBytes - SIZE) {
-            throw invalid(recordCount + " records do not fit into " + sizeInBytes + " bytes");
+            throw invalid(recordCount + " records are too many for a batch of " + sizeInBytes + " bytes");
         }
     }
 

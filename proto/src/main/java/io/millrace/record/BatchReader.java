@@ -174,10 +174,10 @@ public final class BatchReader implements AutoCloseable {
         }
         int count = header.recordCount();
         if (!in.buffer(READ_AHEAD_BYTES) && (long) count * BatchLayout.SMALLEST_RECORD > in.available()) {
-            throw invalid(count + " records do not fit into the batch");
+            throw invalid(count + " records are too many for the size of the batch");
         }
         if (count == 0 && in.available() > 0) {
-            throw invalid("The batch has bytes but no records");
+            throw invalid("The batch contains data, but its record count is 0");
         }
         remaining = count;
         lastOffsetDelta = header.lastOffsetDelta();
@@ -213,7 +213,7 @@ public final class BatchReader implements AutoCloseable {
             }
             if (remaining == 0) {
                 if (in.buffer(1)) {
-                    throw invalid("There are bytes behind the last record");
+                    throw invalid("Unexpected bytes after the last record");
                 }
                 return false;
             }
@@ -230,13 +230,13 @@ public final class BatchReader implements AutoCloseable {
         RecordInput in = this.in;
         int length = in.readInt();
         if (length <= 0) {
-            throw invalid("A record says that it has " + length + " bytes");
+            throw invalid("Invalid record length of " + length + " bytes");
         }
         if (length >= in.available()) {
             bufferOrStream(length);
         }
         if (remaining == 0 && in.available() > length) {
-            throw invalid("There are bytes behind the last record");
+            throw invalid("Unexpected bytes after the last record");
         }
         int end = in.consumed() + length;
         recordBytes = length;
@@ -245,7 +245,8 @@ public final class BatchReader implements AutoCloseable {
         timestampDelta = in.readLong();
         int delta = in.readInt();
         if (delta <= offsetDelta || delta > lastOffsetDelta) {
-            throw invalid("Offset delta " + delta + " follows " + offsetDelta + "; the last is " + lastOffsetDelta);
+            throw invalid("Invalid offset delta " + delta + " after " + offsetDelta
+                    + "; the batch's last offset delta is " + lastOffsetDelta);
         }
         offsetDelta = delta;
         keyLength = in.readLength(end);
@@ -285,7 +286,7 @@ public final class BatchReader implements AutoCloseable {
         int count = in.readInt();
         int left = recordEnd - in.consumed();
         if (count == 0 ? left != 0 : count < 0 || count > left / SMALLEST_HEADER) {
-            throw invalid("A record says that it has " + count + " headers in its last " + left + " bytes");
+            throw invalid("Invalid header count " + count + " for a record with " + left + " bytes remaining");
         }
         headerCount = count;
     }
@@ -307,7 +308,7 @@ public final class BatchReader implements AutoCloseable {
         for (int i = 0; i < headerCount; i++) {
             int keyBytes = from.readLength(end);
             if (keyBytes < 0) {
-                throw invalid("A header has no key");
+                throw invalid("A record header has no key");
             }
             byte[] key = readField(from, keyBytes, headers != null);
             int valueBytes = from.readLength(end);
@@ -317,7 +318,7 @@ public final class BatchReader implements AutoCloseable {
             }
         }
         if (from.consumed() != end) {
-            throw invalid("There are bytes behind the headers of a record");
+            throw invalid("Unexpected bytes after the headers of a record");
         }
     }
 

@@ -24,8 +24,8 @@ public final class BatchValidator {
         if (crc != header.crc()) {
             throw new InvalidBatchException(
                     ErrorCode.CORRUPT_BATCH,
-                    "The batch has the CRC " + Integer.toHexString(header.crc()) + " but its bytes have "
-                            + Integer.toHexString(crc));
+                    "The batch failed its CRC check: stored CRC " + Integer.toHexString(header.crc())
+                            + ", computed CRC " + Integer.toHexString(crc));
         }
         return header;
     }
@@ -45,17 +45,17 @@ public final class BatchValidator {
         }
         BatchHeader header = verify(batch, batch.position());
         if (header.sizeInBytes() != batch.remaining()) {
-            throw invalid(
-                    "The batch has " + header.sizeInBytes() + " bytes but " + batch.remaining() + " bytes were sent");
+            throw invalid("The batch header specifies " + header.sizeInBytes() + " bytes, but " + batch.remaining()
+                    + " bytes were sent");
         }
         if (header.isControl()) {
-            throw invalid("Control batches are written by brokers only");
+            throw invalid("Clients cannot write control batches");
         }
         if (header.isTransactional()) {
             throw invalid("Transactions are not supported");
         }
         if (header.isLogAppendTime()) {
-            throw invalid("The timestamp type LogAppendTime is set by brokers only");
+            throw invalid("Clients cannot set the timestamp type LogAppendTime");
         }
         if ((header.attributes() & ~PRODUCER_ATTRIBUTES) != 0) {
             throw invalid("The batch has unknown attributes: 0x" + Integer.toHexString(header.attributes() & 0xFFFF));
@@ -110,8 +110,8 @@ public final class BatchValidator {
         boolean fits = header.producerId() == -1
                 || (header.producerId() >= 0 && header.producerEpoch() >= 0 && header.baseSequence() >= 0);
         if (!fits) {
-            throw invalid("Producer id " + header.producerId() + ", epoch " + header.producerEpoch() + " and sequence "
-                    + header.baseSequence() + " do not fit");
+            throw invalid("Invalid combination of producer id " + header.producerId() + ", epoch "
+                    + header.producerEpoch() + " and sequence " + header.baseSequence() + " in the batch header");
         }
     }
 

@@ -110,7 +110,7 @@ final class ByteSink {
 
     InvalidBatchException tooFar() {
         return new InvalidBatchException(
-                ErrorCode.BATCH_EXPANDS_TOO_FAR, "The records expand beyond the limit of " + limit + " bytes");
+                ErrorCode.BATCH_EXPANDS_TOO_FAR, "The decompressed records exceed the limit of " + limit + " bytes");
     }
 
     OutputStream asStream() {

@@ -29,7 +29,7 @@ public enum Compression {
      */
     public static Compression forId(int id) {
         if (id < 0 || id >= BY_ID.length) {
-            throw new InvalidBatchException(ErrorCode.INVALID_BATCH, "No codec has the id " + id);
+            throw new InvalidBatchException(ErrorCode.INVALID_BATCH, "Unknown compression codec id " + id);
         }
         return BY_ID[id];
     }

@@ -23,7 +23,7 @@ public record DecodeLimits(int maxRecords, int maxUncompressedBytes, int maxRati
     public DecodeLimits {
         if (maxRecords < 1 || maxUncompressedBytes < 1 || maxRatio < 1) {
             throw new IllegalArgumentException(
-                    "Limits are at least 1: " + maxRecords + ", " + maxUncompressedBytes + ", " + maxRatio);
+                    "Decode limits must be at least 1: " + maxRecords + ", " + maxUncompressedBytes + ", " + maxRatio);
         }
     }
 

@@ -26,7 +26,7 @@ public final class KeyRanges {
      */
     public static KeyRanges even(int partitionCount) {
         if (partitionCount < 1) {
-            throw new IllegalArgumentException("A topic has at least one partition, not " + partitionCount);
+            throw new IllegalArgumentException("A topic must have at least one partition, not " + partitionCount);
         }
         int[] lows = new int[partitionCount];
         Arrays.setAll(lows, range -> (int) (KeyHash.COORDINATES * range / partitionCount));
@@ -53,11 +53,11 @@ public final class KeyRanges {
         int[] lows = Arrays.stream(sorted).mapToInt(pair -> (int) (pair >>> 32)).toArray();
         int[] partitions = Arrays.stream(sorted).mapToInt(pair -> (int) pair).toArray();
         if (lows.length == 0 || lows[0] != 0) {
-            throw new IllegalArgumentException("No range begins at 0: " + Arrays.toString(lowOfPartition));
+            throw new IllegalArgumentException("No key range starts at 0: " + Arrays.toString(lowOfPartition));
         }
         for (int i = 1; i < lows.length; i++) {
             if (lows[i] == lows[i - 1]) {
-                throw new IllegalArgumentException("Two ranges begin at " + lows[i]);
+                throw new IllegalArgumentException("Two key ranges start at " + lows[i]);
             }
         }
         return new KeyRanges(lows, partitions);
@@ -75,7 +75,7 @@ public final class KeyRanges {
 
     private int range(int coordinate) {
         if (coordinate < 0) {
-            throw new IllegalArgumentException("A coordinate is not negative: " + coordinate);
+            throw new IllegalArgumentException("A key coordinate must not be negative: " + coordinate);
         }
         int found = Arrays.binarySearch(lows, coordinate);
         return found >= 0 ? found : -found - 2;

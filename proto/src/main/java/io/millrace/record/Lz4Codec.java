@@ -112,7 +112,7 @@ final class Lz4Codec implements Codec {
             this.end = end;
             this.isStrict = isStrict;
             if (nextInt() != MAGIC) {
-                throw Codec.malformed("The LZ4 data does not begin with a frame");
+                throw Codec.malformed("The LZ4 data does not start with the frame magic number");
             }
             int descriptor = at;
             flags = nextByte();
@@ -124,12 +124,13 @@ final class Lz4Codec implements Codec {
                     || (isStrict && (blockSize & RESERVED_IN_BLOCK_SIZE) != 0)
                     || blockSizeId < 4
                     || blockSizeId > 7) {
-                throw Codec.malformed("The LZ4 frame has flags " + flags + " and block descriptor " + blockSize);
+                throw Codec.malformed(
+                        "Unsupported LZ4 frame with flags " + flags + " and block descriptor " + blockSize);
             }
             contentSize = (flags & CONTENT_SIZE) != 0 ? nextLong() : -1;
             int checksum = (hash.hash(source, descriptor, at - descriptor, 0) >> 8) & 0xFF;
             if (nextByte() != checksum) {
-                throw Codec.malformed("The header of the LZ4 frame does not match its checksum");
+                throw Codec.malformed("Checksum mismatch in the LZ4 frame header");
             }
             blockBytes = 1 << (8 + 2 * blockSizeId);
             // The native streaming hash would have to be closed.
@@ -156,10 +157,10 @@ final class Lz4Codec implements Codec {
 
         private void checkEnd() {
             if (contentHash != null && nextInt() != contentHash.getValue()) {
-                throw Codec.malformed("The content of the LZ4 frame does not match its checksum");
+                throw Codec.malformed("Checksum mismatch in the LZ4 frame content");
             }
             if (at != end || (contentSize >= 0 && contentSize != size)) {
-                throw Codec.malformed("The LZ4 frame does not end where it should");
+                throw Codec.malformed("The LZ4 frame has trailing bytes or an incorrect content size");
             }
         }
 
@@ -173,7 +174,7 @@ final class Lz4Codec implements Codec {
             int from = at;
             at += length;
             if ((flags & BLOCK_CHECKSUM) != 0 && nextInt() != hash.hash(source, from, length, 0)) {
-                throw Codec.malformed("An LZ4 block does not match its checksum");
+                throw Codec.malformed("Checksum mismatch in an LZ4 block");
             }
             if ((block & STORED) != 0) {
                 sink.write(source, from, length);
@@ -190,7 +191,7 @@ final class Lz4Codec implements Codec {
 
         private void need(int bytes) {
             if (end - at < bytes) {
-                throw Codec.malformed("The LZ4 data ends too early");
+                throw Codec.malformed("The LZ4 data is truncated");
             }
         }
 

@@ -115,7 +115,7 @@ final class RecordInput {
     /** Throws if the stream cannot have {@code count} more bytes: it has ended, or they would exceed its limit. */
     void expect(int count) {
         if (decoder == null || window == null) {
-            throw invalid("A record says that it has " + count + " bytes; there are " + available());
+            throw invalid("A record is truncated: expected " + count + " bytes, found " + available());
         }
         if (count > window.limit() - consumed()) {
             throw window.tooFar();
@@ -165,7 +165,7 @@ final class RecordInput {
     /** Makes bytes available, and returns their number: from 1 to {@code max}. */
     private int nextPiece(int max) {
         if (!buffer(1)) {
-            throw invalid("The batch ends within a record");
+            throw invalid("The batch ends in the middle of a record");
         }
         return Math.min(max, end - position);
     }
@@ -186,7 +186,7 @@ final class RecordInput {
         }
         long value = readSlowly(maxIntBytes);
         if ((int) value != value) {
-            throw invalid("A number is larger than 32 bits: " + value);
+            throw invalid("A varint exceeds 32 bits: " + value);
         }
         return (int) value;
     }
@@ -206,7 +206,7 @@ final class RecordInput {
         long zigzag = 0;
         for (int bit = 0; bit < 7 * maxBytes; bit += 7) {
             if (position >= end && !refill(1)) {
-                throw invalid("A record ends within a number");
+                throw invalid("A record ends in the middle of a varint");
             }
             byte b = bytes[position++];
             zigzag |= (long) (b & 0x7F) << bit;
@@ -217,7 +217,7 @@ final class RecordInput {
                 return (zigzag >>> 1) ^ -(zigzag & 1);
             }
         }
-        throw invalid("A number is longer than its type allows");
+        throw invalid("A varint is too long");
     }
 
     /**
@@ -229,7 +229,7 @@ final class RecordInput {
         int length = readInt();
         int left = recordEnd - shift - position;
         if (length < -1 || length > left || left < 0) {
-            throw invalid("A field says that it has " + length + " bytes; its record has " + left + " more");
+            throw invalid("Invalid field length of " + length + " bytes in a record with " + left + " bytes remaining");
         }
         return length;
     }

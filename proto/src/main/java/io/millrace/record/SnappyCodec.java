@@ -60,7 +60,7 @@ final class SnappyCodec implements Codec {
         if (isStrict && isFramed(source, position, length)) {
             int version = (int) INT.get(source, position + MAGIC.length);
             if (version < VERSION) {
-                throw Codec.malformed("The snappy data has the unknown version " + version);
+                throw Codec.malformed("Unsupported snappy format version " + version);
             }
         }
         return new Blocks(source, position, length);
@@ -107,13 +107,13 @@ final class SnappyCodec implements Codec {
             }
             if (isFramed) {
                 if (length < 4) {
-                    throw Codec.malformed("The snappy data ends within a block's length");
+                    throw Codec.malformed("The snappy data is truncated in a block length");
                 }
                 length = (int) INT.get(source, position);
                 position += 4;
                 if (length < 0 || length > end - position) {
                     throw Codec.malformed(
-                            "A snappy block says that it has " + length + " bytes; there are " + (end - position));
+                            "A snappy block is truncated: expected " + length + " bytes, found " + (end - position));
                 }
             }
             try {
@@ -122,8 +122,8 @@ final class SnappyCodec implements Codec {
                 throw Codec.malformed("The snappy data", e);
             }
             if (uncompressedBytes < 0 || uncompressedBytes > (long) length * MAX_EXPANSION) {
-                throw Codec.malformed(
-                        "A snappy block of " + length + " bytes says that it expands to " + uncompressedBytes);
+                throw Codec.malformed("A snappy block of " + length + " bytes has an invalid uncompressed length of "
+                        + uncompressedBytes);
             }
             return true;
         }

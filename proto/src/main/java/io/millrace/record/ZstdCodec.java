@@ -143,7 +143,7 @@ final class ZstdCodec implements Codec {
             }
             int count = output.position() - sink.size();
             if (count == 0 && input.position() == before && !isBetweenFrames) {
-                throw Codec.malformed("The zstd data ends within a frame");
+                throw Codec.malformed("The zstd frame is truncated");
             }
             sink.advance(count);
             return true;

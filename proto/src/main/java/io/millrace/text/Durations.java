@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class Durations {
     private static final Pattern NUMBER = Pattern.compile("\\d{1,19}(?:\\.\\d{1,9})?");
     private static final Pattern PART = Pattern.compile("(" + NUMBER + ")\\s*([A-Za-z]+)\\s*");
-    private static final String FORM = "is not a duration with its unit, such as 250ms, 90s, 15m, 1h30m or 7d";
+    private static final String FORM =
+            "is not a duration; use a number with a unit, such as 250ms, 90s, 15m, 1h30m or 7d";
 
     /** A unit with its spellings; {@link #format} prints the first one. */
     private record Unit(long millis, List<String> names) {}
@@ -56,10 +57,10 @@ public final class Durations {
         while (part.find() && part.start() == end) {
             int unit = indexOf(part.group(2).toLowerCase(Locale.ROOT));
             if (unit < 0) {
-                throw refused(text, "has an unknown unit; the units are ms, s, m, h, d and w");
+                throw refused(text, "has an unknown unit; valid units are ms, s, m, h, d and w");
             }
             if (unit <= larger) {
-                throw refused(text, "is not a duration: the units go from the largest to the smallest, as in 1h30m");
+                throw refused(text, "is not a duration; order the units from largest to smallest, as in 1h30m");
             }
             sum = sum.add(millis(part.group(1), UNITS.get(unit).millis()));
             larger = unit;
@@ -86,10 +87,10 @@ public final class Durations {
 
     private static Duration exact(String text, BigDecimal millis) {
         if (millis.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-            throw refused(text, "is too long a duration");
+            throw refused(text, "exceeds the maximum duration");
         }
         if (millis.stripTrailingZeros().scale() > 0) {
-            throw refused(text, "is finer than a millisecond");
+            throw refused(text, "is not a whole number of milliseconds");
         }
         return Duration.ofMillis(millis.longValueExact());
     }

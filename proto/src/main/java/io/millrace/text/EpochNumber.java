@@ -42,9 +42,9 @@ record EpochNumber(Unit unit, Instant instant) {
                 int year = instant.atOffset(ZoneOffset.UTC).getYear();
                 time = year > 9999 ? "the year " + year : instant.toString();
             } catch (ArithmeticException | DateTimeException e) {
-                time = "beyond all calendars";
+                time = "out of range";
             }
-            return "in " + name().toLowerCase(Locale.ROOT) + " that is " + time;
+            return "in " + name().toLowerCase(Locale.ROOT) + " it would be " + time;
         }
     }
 
@@ -65,10 +65,10 @@ record EpochNumber(Unit unit, Instant instant) {
             }
         }
         throw number.signum() < 0
-                ? new IllegalArgumentException(Quote.of(text) + " is before 1970, which a record cannot carry")
-                : new IllegalArgumentException(Quote.of(text) + " is no likely time in any unit: "
+                ? new IllegalArgumentException(Quote.of(text) + " is before 1970, the earliest supported timestamp")
+                : new IllegalArgumentException(Quote.of(text) + " is not a plausible timestamp in any unit: "
                         + Unit.SECONDS.reading(number) + ", " + Unit.MILLISECONDS.reading(number)
-                        + "; write the date instead, as in 2001-01-08T00:00Z");
+                        + "; use a date instead, such as 2001-01-08T00:00Z");
     }
 
     /**
@@ -79,9 +79,9 @@ record EpochNumber(Unit unit, Instant instant) {
         EpochNumber read = parse(text);
         if (read.unit != Unit.MILLISECONDS) {
             BigDecimal number = new BigDecimal(text);
-            throw new IllegalArgumentException(Quote.of(text) + " does not count milliseconds: "
+            throw new IllegalArgumentException(Quote.of(text) + " is not a plausible timestamp in milliseconds: "
                     + Unit.MILLISECONDS.reading(number) + ", " + read.unit.reading(number)
-                    + "; write the date that is meant");
+                    + "; use a date instead");
         }
         return read;
     }

@@ -41,17 +41,18 @@ final class IsoTime {
             matcher = BASIC.matcher(text);
             if (!matcher.matches()) {
                 throw new IllegalArgumentException(Quote.of(text)
-                        + " is no time: write it like 2001-01-08T00:00Z, or as seconds or milliseconds since 1970");
+                        + " is not a valid time: use a date such as 2001-01-08T00:00Z, or seconds or milliseconds"
+                        + " since 1970");
             }
         }
         Instant instant;
         try {
             instant = instant(text, matcher, zone);
         } catch (DateTimeException e) {
-            throw new IllegalArgumentException(Quote.of(text) + " is no time: " + e.getMessage(), e);
+            throw new IllegalArgumentException(Quote.of(text) + " is not a valid time: " + e.getMessage(), e);
         }
         if (instant.isBefore(Instant.EPOCH)) {
-            throw new IllegalArgumentException(Quote.of(text) + " is before 1970, which a record cannot carry");
+            throw new IllegalArgumentException(Quote.of(text) + " is before 1970, the earliest supported timestamp");
         }
         return instant;
     }
@@ -64,8 +65,8 @@ final class IsoTime {
         }
         if (zone == null) {
             throw new IllegalArgumentException(Quote.of(text)
-                    + " is no time without a zone: add Z for UTC or an offset such as +01:00, or give the zone of"
-                    + " such times, as in --zone Europe/Berlin");
+                    + " has no time zone: add Z for UTC or an offset such as +01:00, or specify a zone, as in"
+                    + " --zone Europe/Berlin");
         }
         return matcher.group(4) == null
                 ? day.atStartOfDay(zone).toInstant()
@@ -87,9 +88,9 @@ final class IsoTime {
         }
         throw new IllegalArgumentException(Quote.of(text)
                 + (offsets.isEmpty()
-                        ? " does not exist in " + zone + ": the clock was put forward over it"
-                        : " occurs twice in " + zone + ", where the clock was put back: add the offset, "
-                                + offsets.get(0) + " or " + offsets.get(1)));
+                        ? " does not exist in " + zone + ": it is skipped by a clock change"
+                        : " occurs twice in " + zone + " because of a clock change: add the offset " + offsets.get(0)
+                                + " or " + offsets.get(1)));
     }
 
     private static ZoneOffset offset(String text) {

@@ -42,25 +42,24 @@ public final class Sizes {
     public static long parse(String text) {
         Matcher matcher = FORM.matcher(text.strip());
         if (!matcher.matches()) {
-            throw refused(text, "is not a size such as 64KiB, 10MB, 4GiB or a plain number of bytes");
+            throw refused(text, "is not a size; use a number of bytes or a value such as 64KiB, 10MB or 4GiB");
         }
         String unit = matcher.group(2).toLowerCase(Locale.ROOT);
         if (AMBIGUOUS.contains(unit)) {
             String letter = unit.toUpperCase(Locale.ROOT);
             throw refused(
-                    text,
-                    "is ambiguous: write " + letter + "iB for powers of 1024, " + letter + "B for powers of 1000");
+                    text, "is ambiguous: use " + letter + "iB for powers of 1024, " + letter + "B for powers of 1000");
         }
         Long factor = UNITS.get(unit);
         if (factor == null) {
-            throw refused(text, "has an unknown unit; the units are B, KB, MB, GB, TB, KiB, MiB, GiB and TiB");
+            throw refused(text, "has an unknown unit; valid units are B, KB, MB, GB, TB, KiB, MiB, GiB and TiB");
         }
         BigDecimal bytes = new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(factor));
         if (bytes.stripTrailingZeros().scale() > 0) {
             throw refused(text, "is not a whole number of bytes");
         }
         if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-            throw refused(text, "is too large a size");
+            throw refused(text, "exceeds the maximum size");
         }
         return bytes.longValueExact();
     }

@@ -62,7 +62,7 @@ public record TimeParser(@Nullable ZoneId zone) {
     private static Instant before(Instant now, String text) {
         long millis = Durations.parse(text.substring(1)).toMillis();
         if (millis > now.toEpochMilli()) {
-            throw new IllegalArgumentException(Quote.of(text) + " is before 1970, which a record cannot carry");
+            throw new IllegalArgumentException(Quote.of(text) + " is before 1970, the earliest supported timestamp");
         }
         return now.minusMillis(millis);
     }

@@ -49,14 +49,14 @@ public record Authority(Identity identity) {
             throws GeneralSecurityException {
         KeyPair keys = keys(random);
         BigInteger serial = serial(random);
-        X500Name name = name("Millrace authority " + serial.toString(16).substring(0, 8));
+        X500Name name = name("Millrace CA " + serial.toString(16).substring(0, 8));
         try {
             X509v3CertificateBuilder builder = builder(name, serial, now, validity, name, keys);
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             return new Authority(signed(builder, keys, keys));
         } catch (IOException | OperatorCreationException e) {
-            throw new GeneralSecurityException("the certificate of the authority cannot be created", e);
+            throw new GeneralSecurityException("cannot create the CA certificate", e);
         }
     }
 
@@ -110,7 +110,7 @@ public record Authority(Identity identity) {
             }
             return signed(builder, keys, new KeyPair(identity.certificate().getPublicKey(), identity.key()));
         } catch (IOException | OperatorCreationException e) {
-            throw new GeneralSecurityException("the certificate of " + commonName + " cannot be created", e);
+            throw new GeneralSecurityException("the certificate for " + commonName + " cannot be created", e);
         }
     }
 

@@ -25,7 +25,7 @@ public record Identity(List<X509Certificate> chain, PrivateKey key) {
     public static Identity read(byte[] certificates, byte[] key) throws GeneralSecurityException {
         Identity identity = new Identity(Pem.certificates(certificates), Pem.key(key));
         if (!identity.fits()) {
-            throw new InvalidKeyException("the private key is not that of the certificate");
+            throw new InvalidKeyException("the private key does not match the certificate");
         }
         return identity;
     }

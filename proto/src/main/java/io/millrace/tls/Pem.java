@@ -35,7 +35,7 @@ public final class Pem {
                 : CertificateFactory.getInstance("X.509")
                         .generateCertificates(new ByteArrayInputStream(others.getBytes(StandardCharsets.ISO_8859_1)));
         if (found.isEmpty()) {
-            throw new CertificateException("it contains no certificate in PEM");
+            throw new CertificateException("no PEM certificate found");
         }
         return found.stream().map(X509Certificate.class::cast).toList();
     }
@@ -48,13 +48,14 @@ public final class Pem {
                 return key(pkcs8(blocks.group(1), blocks.group(2)));
             }
         }
-        throw new InvalidKeySpecException("it contains no private key in PEM");
+        throw new InvalidKeySpecException("no PEM private key found");
     }
 
     private static PKCS8EncodedKeySpec pkcs8(String type, String content) throws InvalidKeySpecException {
         if (type.startsWith("ENCRYPTED") || content.contains("Proc-Type:")) {
             throw new InvalidKeySpecException(
-                    "its private key is encrypted. Decrypt it: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
+                    "the private key is encrypted. Decrypt it with: openssl pkcs8 -topk8 -nocrypt -in OLD"
+                            + " -out NEW");
         }
         try {
             byte[] key = Base64.getMimeDecoder().decode(content);
@@ -65,16 +66,16 @@ public final class Pem {
                         case "EC " + KEY -> Pkcs8.ofSec1(key);
                         default ->
                             throw new InvalidKeySpecException(
-                                    "it contains an '" + type + "', which is neither an EC nor an RSA key in PEM");
+                                    "unsupported PEM type '" + type + "'; expected an EC or RSA private key");
                     });
         } catch (IllegalArgumentException e) {
-            throw new InvalidKeySpecException("its private key is damaged", e);
+            throw new InvalidKeySpecException("the private key is malformed", e);
         }
     }
 
     private static PrivateKey key(PKCS8EncodedKeySpec spec) throws GeneralSecurityException {
         InvalidKeySpecException neither =
-                new InvalidKeySpecException("its private key is neither an EC nor an RSA key");
+                new InvalidKeySpecException("the private key is neither an EC nor an RSA key");
         for (String type : KEY_TYPES) {
             try {
                 return KeyFactory.getInstance(type).generatePrivate(spec);

@@ -50,10 +50,11 @@ final class Pkcs8 {
                 }
             }
         } catch (BufferUnderflowException e) {
-            throw new InvalidKeySpecException("its private key is damaged", e);
+            throw new InvalidKeySpecException("the private key is malformed", e);
         }
         throw new InvalidKeySpecException(
-                "its EC key does not name its curve. Convert it: openssl ec -param_enc named_curve -in OLD -out NEW");
+                "the EC key does not use a named curve. Convert it with: openssl ec -param_enc"
+                        + " named_curve -in OLD -out NEW");
     }
 
     private static int length(ByteBuffer in) throws InvalidKeySpecException {
@@ -63,7 +64,7 @@ final class Pkcs8 {
             case 0x82 -> Short.toUnsignedInt(in.getShort());
             default -> {
                 if (first >= 0x80) {
-                    throw new InvalidKeySpecException("its private key is damaged");
+                    throw new InvalidKeySpecException("the private key is malformed");
                 }
                 yield first;
             }

@@ -34,7 +34,7 @@ class StandardOutputTest {
             printed.print("abc");
             assertThatCode(out::check).doesNotThrowAnyException();
             printed.print("def");
-            assertThatThrownBy(out::check).hasMessage("cannot write: No space left on device");
+            assertThatThrownBy(out::check).hasMessage("cannot write the output: No space left on device");
             room = 100;
             printed.print("ghi");
         }

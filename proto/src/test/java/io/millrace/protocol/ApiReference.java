@@ -87,7 +87,10 @@ final class ApiReference {
     }
 
     private Block block(String name) {
-        return blocks.stream().filter(block -> block.name().equals(name)).findFirst().orElseThrow();
+        return blocks.stream()
+                .filter(block -> block.name().equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private boolean isBlock(String name) {
@@ -148,7 +151,11 @@ final class ApiReference {
             if (type.kind().equals("enum")) {
                 list.append("- `").append(words.get(0)).append("` (").append(words.get(1));
             } else {
-                list.append("- `").append(words.get(2)).append("` (").append(words.get(3)).append(", ");
+                list.append("- `")
+                        .append(words.get(2))
+                        .append("` (")
+                        .append(words.get(3))
+                        .append(", ");
                 list.append((words.get(0) + " " + link(words.get(1), type.name())).strip());
                 list.append(line.choice().isEmpty() ? "" : ", oneof " + line.choice());
             }

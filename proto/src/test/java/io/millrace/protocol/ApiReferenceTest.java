@@ -33,7 +33,8 @@ final class ApiReferenceTest {
     @Test
     void knowsCallsFieldsAndValues() throws IOException {
         assertThat(rendered())
-                .contains("## AdminService\n\nAdministration of topics and of the cluster.\n\n### CreateTopic\n\nRequest:\n\n- `name` (1, string)\n")
+                .contains(
+                        "## AdminService\n\nAdministration of topics and of the cluster.\n\n### CreateTopic\n\nRequest:\n\n- `name` (1, string)\n")
                 .contains("- `replication` (3, int32): 0: the cluster's default.\n")
                 .contains("- `CLIENT` (2): The producer chooses the partition.\n")
                 .contains("- `config` (5, map&lt;string, string>)\n")

@@ -89,7 +89,7 @@ class BatchValidatorTest {
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 7), "codec");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x08), "LogAppendTime");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x10), "Transactions");
-        assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x20), "Control");
+        assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x20), "control batches");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x40), "0x40");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x8000), "0x8000");
     }
@@ -105,18 +105,18 @@ class BatchValidatorTest {
         assertInvalid(
                 b -> b.putInt(BatchLayout.RECORD_COUNT, Integer.MAX_VALUE)
                         .putInt(BatchLayout.LAST_OFFSET_DELTA, Integer.MAX_VALUE - 1),
-                "do not fit into");
-        assertInvalid(b -> b.putInt(BatchLayout.LENGTH, Integer.MAX_VALUE), "length field");
-        assertInvalid(b -> b.putInt(BatchLayout.LENGTH, -1), "length field");
-        assertInvalid(b -> b.putInt(BatchLayout.LENGTH, 48), "length field");
-        assertInvalid(b -> b.putLong(BatchLayout.BASE_OFFSET, -1), "Base offset");
-        assertInvalid(b -> b.putLong(BatchLayout.BASE_OFFSET, Long.MAX_VALUE), "Base offset");
+                "records are too many for a batch of");
+        assertInvalid(b -> b.putInt(BatchLayout.LENGTH, Integer.MAX_VALUE), "Invalid batch length");
+        assertInvalid(b -> b.putInt(BatchLayout.LENGTH, -1), "Invalid batch length");
+        assertInvalid(b -> b.putInt(BatchLayout.LENGTH, 48), "Invalid batch length");
+        assertInvalid(b -> b.putLong(BatchLayout.BASE_OFFSET, -1), "base offset");
+        assertInvalid(b -> b.putLong(BatchLayout.BASE_OFFSET, Long.MAX_VALUE), "base offset");
     }
 
     @Test
     void refusesProducersThatDoNotFit() {
-        assertInvalid(b -> b.putLong(BatchLayout.PRODUCER_ID, 5), "Producer id 5");
-        assertInvalid(b -> b.putLong(BatchLayout.PRODUCER_ID, -2), "Producer id -2");
+        assertInvalid(b -> b.putLong(BatchLayout.PRODUCER_ID, 5), "producer id 5");
+        assertInvalid(b -> b.putLong(BatchLayout.PRODUCER_ID, -2), "producer id -2");
         assertInvalid(b -> b.putLong(BatchLayout.PRODUCER_ID, 5).putShort(BatchLayout.PRODUCER_EPOCH, (short) 0), "-1");
     }
 

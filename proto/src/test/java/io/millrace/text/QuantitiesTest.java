@@ -33,14 +33,14 @@ class QuantitiesTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "10M                  | is ambiguous: write MiB for powers of 1024, MB for powers of 1000",
+                "10M                  | is ambiguous: use MiB for powers of 1024, MB for powers of 1000",
                 "10 parsecs           | unknown unit",
                 "-1                   | is not a size",
                 "1_000                | is not a size",
                 "''                   | is not a size",
                 "0.3KiB               | is not a whole number of bytes",
-                "9000000TiB           | is too large a size",
-                "9223372036854775808  | is too large a size"
+                "9000000TiB           | exceeds the maximum size",
+                "9223372036854775808  | exceeds the maximum size"
             })
     void refusesSizesWithTheCause(String text, String message) {
         assertThatThrownBy(() -> Sizes.parse(text))
@@ -70,21 +70,22 @@ class QuantitiesTest {
         assertThat(Durations.parse("90", ChronoUnit.SECONDS)).isEqualTo(Duration.ofSeconds(90));
         assertThat(Durations.parse("0.5", ChronoUnit.SECONDS)).isEqualTo(Duration.ofMillis(500));
         assertThat(Durations.parse("90", ChronoUnit.MILLIS)).isEqualTo(Duration.ofMillis(90));
-        assertThatThrownBy(() -> Durations.parse("90")).hasMessageContaining("'90' is not a duration with its unit");
+        assertThatThrownBy(() -> Durations.parse("90"))
+                .hasMessageContaining("'90' is not a duration; use a number with a unit");
     }
 
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             value = {
-                "1h30                   | is not a duration with its unit",
-                "30m1h                  | the units go from the largest to the smallest",
-                "5m5m                   | the units go from the largest to the smallest",
+                "1h30                   | is not a duration; use a number with a unit",
+                "30m1h                  | order the units from largest to smallest",
+                "5m5m                   | order the units from largest to smallest",
                 "3 fortnights           | unknown unit",
                 "-5s                    | is not a duration",
                 "''                     | is not a duration",
-                "0.1ms                  | finer than a millisecond",
-                "999999999999999999d    | too long"
+                "0.1ms                  | not a whole number of milliseconds",
+                "999999999999999999d    | exceeds the maximum duration"
             })
     void refusesDurationsWithTheCause(String text, String message) {
         assertThatThrownBy(() -> Durations.parse(text, ChronoUnit.SECONDS))

@@ -72,7 +72,7 @@ class TimeParserTest {
         for (String text : List.of("2024-03-05 09:07", "2024-03-05T09:07:00", "2024-03-05", "20240305T0907")) {
             assertThatThrownBy(() -> PLAIN.parse(text))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("'" + text + "' is no time without a zone")
+                    .hasMessageContaining("'" + text + "' has no time zone")
                     .hasMessageContaining("--zone Europe/Berlin");
         }
         assertThat(IN_BERLIN.parse("2024-03-05 09:07")).isEqualTo("2024-03-05T08:07:00Z");
@@ -103,7 +103,8 @@ class TimeParserTest {
         assertThat(PLAIN.parse("yesterday", NOW)).isEqualTo("2026-03-28T00:00:00Z");
         assertThat(IN_BERLIN.parse("today", NOW)).isEqualTo("2026-03-28T23:00:00Z");
         assertThat(IN_BERLIN.parse("yesterday", NOW)).isEqualTo("2026-03-27T23:00:00Z");
-        assertThatThrownBy(() -> PLAIN.parse("-90", NOW)).hasMessageContaining("'90' is not a duration with its unit");
+        assertThatThrownBy(() -> PLAIN.parse("-90", NOW))
+                .hasMessageContaining("'90' is not a duration; use a number with a unit");
         assertThatThrownBy(() -> PLAIN.parse("-100000d", NOW)).hasMessageContaining("before 1970");
         for (String text : List.of("now", "yesterday", "-1h")) {
             assertThatThrownBy(() -> PLAIN.parse(text)).as("in data").isInstanceOf(IllegalArgumentException.class);
@@ -114,24 +115,24 @@ class TimeParserTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "1000                      | in seconds that is 1970-01-01T00:16:40Z, in milliseconds that is"
+                "1000                      | in seconds it would be 1970-01-01T00:16:40Z, in milliseconds it would be"
                         + " 1970-01-01T00:00:01Z",
-                "20240305                  | no likely time in any unit",
-                "17096296200               | in seconds that is 2511-10-05",
-                "170962962000000000000     | no likely time in any unit",
-                "99999999999999999999      | no likely time in any unit",
-                "9e99                      | beyond all calendars",
+                "20240305                  | not a plausible timestamp in any unit",
+                "17096296200               | in seconds it would be 2511-10-05",
+                "170962962000000000000     | not a plausible timestamp in any unit",
+                "99999999999999999999      | not a plausible timestamp in any unit",
+                "9e99                      | it would be out of range",
                 "-5                        | before 1970",
                 "1969-12-31T23:59:59Z      | before 1970",
                 "1970-01-01T00:00+01:00    | before 1970",
-                "2024-13-05T00:00Z         | is no time: Invalid value for MonthOfYear",
-                "2023-02-29T00:00Z         | is no time: Invalid date",
-                "2024-03-05T25:00Z         | is no time",
-                "2024-03-05T09:07+25:00    | is no time",
-                "05.03.2024 09:07          | is no time: write it like 2001-01-08T00:00Z",
-                "later                     | is no time",
-                "''                        | is no time",
-                "٢٠٢٤-03-05T09:07Z         | is no time"
+                "2024-13-05T00:00Z         | is not a valid time: Invalid value for MonthOfYear",
+                "2023-02-29T00:00Z         | is not a valid time: Invalid date",
+                "2024-03-05T25:00Z         | is not a valid time",
+                "2024-03-05T09:07+25:00    | is not a valid time",
+                "05.03.2024 09:07          | is not a valid time: use a date such as 2001-01-08T00:00Z",
+                "later                     | is not a valid time",
+                "''                        | is not a valid time",
+                "٢٠٢٤-03-05T09:07Z         | is not a valid time"
             })
     void refusesWithTheCause(String text, String message) {
         assertThatThrownBy(() -> PLAIN.parse(text))
@@ -145,10 +146,10 @@ class TimeParserTest {
         assertThat(PLAIN.parseStrictly("-1h", NOW)).isEqualTo("2026-03-29T09:30:00Z");
         assertThat(PLAIN.parseStrictly("2024-03-05", NOW)).isEqualTo("2024-03-05T00:00:00Z");
         assertThatThrownBy(() -> PLAIN.parseStrictly("1709629860000000", NOW))
-                .hasMessageContaining("in milliseconds that is the year 56146")
-                .hasMessageContaining("in microseconds that is 2024-03-05T09:11:00Z");
+                .hasMessageContaining("in milliseconds it would be the year 56146")
+                .hasMessageContaining("in microseconds it would be 2024-03-05T09:11:00Z");
         assertThatThrownBy(() -> PLAIN.parseStrictly("1709629860", NOW))
-                .hasMessageContaining("in milliseconds that is 1970-01-20T");
+                .hasMessageContaining("in milliseconds it would be 1970-01-20T");
     }
 
     @Test

@@ -60,7 +60,7 @@ final class AuthorityTest {
         byte[] key = bytes(Pem.text(authority.identity().key()));
         assertThatExceptionOfType(GeneralSecurityException.class)
                 .isThrownBy(() -> Identity.read(certificate, key))
-                .withMessageContaining("not that of the certificate");
+                .withMessageContaining("does not match the certificate");
     }
 
     @Test

@@ -106,6 +106,6 @@ final class PemTest {
             assertThat(Identity.read(bytes(file), bytes(file)).chain()).containsExactly(certificate);
         }
         assertThat(Pem.certificates(certificate.getEncoded())).as("DER").containsExactly(certificate);
-        assertThatThrownBy(() -> Pem.certificates(bytes(key))).hasMessageContaining("no certificate");
+        assertThatThrownBy(() -> Pem.certificates(bytes(key))).hasMessageContaining("no PEM certificate");
     }
 }

@@ -84,7 +84,7 @@ final class HandlerContainer implements SmartLifecycle {
             running.put(
                     name,
                     new HandlerStart(name, annotation, beans::resolveEmbeddedValue).with(client.get(), handler, watch));
-            LOG.info("{} handles records", name);
+            LOG.info("Started handler {}", name);
         });
     }
 
@@ -111,7 +111,7 @@ final class HandlerContainer implements SmartLifecycle {
         running.forEach((name, each) -> {
             try {
                 if (each.await(Duration.ZERO)) {
-                    failures.put(name, "has ended");
+                    failures.put(name, "stopped");
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

@@ -22,7 +22,7 @@ final class HandlerMethod {
         this.method = method;
         Class<?>[] wanted = method.getParameterTypes();
         if (wanted.length < 1 || wanted.length > 2) {
-            throw new IllegalArgumentException(method + " must have one parameter, the value, or two, key and value");
+            throw new IllegalArgumentException(method + " must have either one parameter (value) or two (key, value)");
         }
         this.isWhole = wanted.length == 1 && (wanted[0] == ConsumerRecord.class || wanted[0] == QueueMessage.class);
         this.keys = wanted.length == 2 ? codec(wanted[0], json) : null;
@@ -38,8 +38,9 @@ final class HandlerMethod {
             return Codec.utf8();
         }
         if (json == null) {
-            throw new IllegalArgumentException("there is no Jackson to read a " + type.getName()
-                    + " from JSON: add spring-boot-starter-json, or take String, byte[] or the whole record");
+            throw new IllegalArgumentException("Jackson is required to deserialize " + type.getName()
+                    + " from JSON: add spring-boot-starter-json, or declare the parameter as String, byte[],"
+                    + " ConsumerRecord or QueueMessage");
         }
         return json.of(type);
     }

@@ -34,17 +34,18 @@ final class HandlerStart {
             String line = text(resolve, each);
             int equals = line.indexOf('=');
             if (equals < 0) {
-                throw new IllegalArgumentException(name + ": a setting has the form key=value, not \"" + line + "\"");
+                throw new IllegalArgumentException(
+                        name + ": a setting must have the form key=value, not \"" + line + "\"");
             }
             settings.put(
                     line.substring(0, equals).trim(), line.substring(equals + 1).trim());
         }
         if (topics.length == 0 == queue.isEmpty()) {
-            throw new IllegalArgumentException(name + ": @MillraceHandler needs either topics or a queue");
+            throw new IllegalArgumentException(name + ": @MillraceHandler requires either topics or a queue");
         }
         if (!queue.isEmpty() && !(group.isEmpty() && settings.isEmpty())) {
             throw new IllegalArgumentException(
-                    name + ": a queue has no group, and its settings are those of the queue at the broker");
+                    name + ": group and settings cannot be used with a queue; queues are configured on the broker");
         }
     }
 

@@ -22,7 +22,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The beans that this library adds to an application. A bean of the application replaces the corresponding one. */
+/** Auto-configuration for Millrace. A bean defined by the application overrides the corresponding default. */
 @AutoConfiguration
 @EnableConfigurationProperties(MillraceProperties.class)
 public class MillraceAutoConfiguration {

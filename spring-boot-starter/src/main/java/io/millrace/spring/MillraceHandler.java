@@ -7,8 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a method as the handler of topics, as a member of a group, or of a work queue. It is called for each record or
- * message:
+ * Marks a method as the handler for topics or for a work queue. It is called for each record or message:
  *
  * <pre>{@code
  *
@@ -19,12 +18,12 @@ import java.lang.annotation.Target;
  * void send(Email email) { ... }
  * }</pre>
  *
- * <p>The method has either one parameter, the value, or two, key and value. {@code String} is UTF-8 text,
- * {@code byte[]} the bytes, and any other type is decoded from JSON. A single parameter of type
- * {@link io.millrace.client.ConsumerRecord} or {@link io.millrace.client.QueueMessage} receives the complete record or
- * message. When the method returns, the record is finished; when it throws, the record is retried.
+ * <p>The method takes either the value, or the key and the value. A {@code String} parameter is decoded as UTF-8,
+ * {@code byte[]} receives the raw bytes, and any other type is deserialized from JSON. A single parameter of type
+ * {@link io.millrace.client.ConsumerRecord} or {@link io.millrace.client.QueueMessage} receives the whole record or
+ * message. Returning normally marks the record as processed; an exception causes a retry.
  *
- * <p>Every text may contain placeholders, such as {@code ${billing.topic}}.
+ * <p>All attributes support placeholders, such as {@code ${billing.topic}}.
  */
 @Documented
 @Target(ElementType.METHOD)
@@ -33,21 +32,18 @@ public @interface MillraceHandler {
     /** The topics to read. Cannot be combined with {@link #queue}. */
     String[] topics() default {};
 
-    /**
-     * The group that shares the topics' partitions and stores the position. Empty: reads all partitions from the start
-     * of the topic, and stores no position.
-     */
+    /** The consumer group. If empty, the handler reads all partitions from the start and commits no offsets. */
     String group() default "";
 
     /** The work queue to process. Cannot be combined with {@link #topics}. */
     String queue() default "";
 
-    /** The number of records that are handled concurrently; records of one key are handled one after the other. */
+    /** The number of handler threads. Records with the same key are handled one at a time. */
     String concurrency() default "1";
 
     /**
-     * Additional settings of the subscription, such as {@code "attempts=3"} or {@code "dead.letter.topic=orders-dead"}.
-     * Not for queues, whose settings are stored at the broker.
+     * Additional subscription settings, such as {@code "attempts=3"} or {@code "dead.letter.topic=orders-dead"}. Not
+     * allowed for queues, which are configured on the broker.
      */
     String[] settings() default {};
 }

@@ -8,9 +8,9 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 /**
  * Configuration properties with the prefix {@code millrace}.
  *
- * @param bootstrap the brokers that the client asks first, {@code host:port,host:port}. Default: {@code localhost:7070}
- * @param clientId names the application in the brokers' logs. Default: {@code spring.application.name}
- * @param settings all other settings, by the keys of {@link ClientConfig}, such as {@code request.timeout.millis} or
+ * @param bootstrap brokers for the initial connection, as {@code host:port,host:port}. Default: {@code localhost:7070}
+ * @param clientId identifies the application in broker logs. Default: {@code spring.application.name}
+ * @param settings other {@link ClientConfig} properties, such as {@code request.timeout.millis} or
  *     {@code producer.compression}
  */
 @ConfigurationProperties("millrace")

@@ -1,4 +1,4 @@
-/** Spring Boot integration of Millrace: a client, handlers for groups and queues, health and metrics. */
+/** Spring Boot integration: a client, handlers for topics and queues, a health indicator and metrics. */
 @NullMarked
 package io.millrace.spring;
 

@@ -32,7 +32,7 @@ final class LocalBroker implements AutoCloseable {
         try {
             directory = Files.createTempDirectory("millrace-test-");
         } catch (IOException e) {
-            throw new UncheckedIOException("no place for the broker of the tests", e);
+            throw new UncheckedIOException("cannot create a temporary directory for the test broker", e);
         }
         broker = Broker.start(
                 config(directory),
@@ -40,7 +40,7 @@ final class LocalBroker implements AutoCloseable {
                         clock,
                         System::nanoTime,
                         () -> ThreadLocalRandom.current().nextLong(),
-                        (what, cause) -> LOG.error("The broker of the tests has stopped: {}", what, cause),
+                        (what, cause) -> LOG.error("The test broker stopped: {}", what, cause),
                         any -> Long.MAX_VALUE,
                         ProcessHandle.current().pid()));
         clock.stir().watch(() -> !broker.isAtRest());
@@ -73,7 +73,7 @@ final class LocalBroker implements AutoCloseable {
         try (Stream<Path> files = Files.walk(directory)) {
             files.sorted(Comparator.reverseOrder()).forEach(LocalBroker::delete);
         } catch (IOException | UncheckedIOException e) {
-            LOG.warn("{} could not be deleted", directory, e);
+            LOG.warn("Failed to delete {}", directory, e);
         }
     }
 

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Injects a {@link Sandbox} on a real broker, its {@link MillraceClient}, or the {@link TestClock} as test parameters:
+ * A JUnit extension that runs a real broker and injects a {@link Sandbox}, its {@link MillraceClient} or the
+ * {@link TestClock} as test parameters:
  *
  * <pre>{@code
  *
@@ -24,8 +25,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * }
  * }</pre>
  *
- * <p>The broker runs in this process, from the first test that requests it until the last test has ended. Each test has
- * its own sandbox. A sandbox that {@code @BeforeAll} requests is shared by all tests of the class.
+ * <p>The broker runs in this JVM from the first test that needs it until all tests have finished. Each test gets its
+ * own sandbox, except that a sandbox injected into {@code @BeforeAll} is shared by the whole class.
  */
 public final class MillraceExtension implements ParameterResolver {
     private static final Namespace NAMESPACE = Namespace.create(MillraceExtension.class);

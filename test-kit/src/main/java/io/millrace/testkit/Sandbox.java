@@ -36,7 +36,7 @@ public final class Sandbox implements AutoCloseable {
         this.suffix = "-" + number;
     }
 
-    /** Returns a name for a topic or group that is unique to this test. The same word always returns the same name. */
+    /** Returns a topic or group name that is unique to this test. The same argument always yields the same name. */
     public String name(String word) {
         return word + suffix;
     }
@@ -52,7 +52,7 @@ public final class Sandbox implements AutoCloseable {
         return name(word);
     }
 
-    /** Returns the default client of the test. */
+    /** Returns the test's default client. */
     public synchronized MillraceClient client() {
         if (client == null) {
             client = connect(ClientConfig.of(bootstrap));
@@ -61,18 +61,15 @@ public final class Sandbox implements AutoCloseable {
     }
 
     /**
-     * Returns the address of the broker, {@code host:port}, for clients that the application creates itself. Such
-     * clients do not use the {@link #clock}. When a test advances it, the broker receives no pings from their group
-     * members for that time, and their sessions time out. Clients of {@link #connect} use the clock.
+     * Returns the broker's {@code host:port}, for clients that the application creates itself. Unlike those from
+     * {@link #connect}, such clients do not use the {@link #clock}: they send no heartbeats for the time that a test
+     * skips, so their group sessions time out.
      */
     public String bootstrap() {
         return bootstrap;
     }
 
-    /**
-     * Creates an additional client, as if in another process. The bootstrap address in its config must be
-     * {@link #bootstrap}.
-     */
+    /** Creates an additional client that simulates another process. It must be configured with {@link #bootstrap}. */
     public synchronized MillraceClient connect(ClientConfig config, Interceptor... interceptors) {
         ClientTime time = new ClientTime(clock);
         MillraceClient made = Millrace.connect(config, time, interceptors);
@@ -86,19 +83,18 @@ public final class Sandbox implements AutoCloseable {
         try {
             var unused = client.admin().listTopics();
         } catch (MillraceException e) {
-            LOG.debug("A client does not reach the broker", e);
+            LOG.debug("Test client failed to reach the broker", e);
         }
     }
 
-    /** Returns the clock of the broker and the clients. */
+    /** Returns the clock shared by the broker and the clients. */
     public TestClock clock() {
         return clock;
     }
 
     /**
-     * Simulates a process that hangs: the groups of a client receive no messages from it any more. They continue
-     * without it when its session has timed out. For this, call {@link TestClock#advance} with the session timeout,
-     * which is 10 s by default.
+     * Simulates a hung process: the client stops sending group heartbeats. To trigger a rebalance, call
+     * {@link TestClock#advance} with the session timeout, which is 10 s by default.
      */
     public synchronized void hang(MillraceClient one) {
         for (Guest guest : guests) {
@@ -107,10 +103,10 @@ public final class Sandbox implements AutoCloseable {
                 return;
             }
         }
-        throw new IllegalArgumentException("not a client of this sandbox");
+        throw new IllegalArgumentException("the client does not belong to this sandbox");
     }
 
-    /** Closes the clients, and deletes all topics and groups with names of this sandbox. */
+    /** Closes this sandbox's clients and deletes its topics and groups. */
     @Override
     public synchronized void close() {
         for (Guest guest : guests) {

@@ -14,11 +14,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock of the broker and its clients, which a test can advance. Otherwise it runs at normal speed. Thread safe;
+ * The clock of the test broker and its clients. It runs in real time, and a test can also advance it. Thread safe;
  * concurrent tests share it.
  *
- * <p>This clock determines the session timeouts of group members, the retries of handlers, and the age of records and
- * producers. It does not determine the timeouts of calls: no pending call fails because the clock is advanced.
+ * <p>It drives group session timeouts, handler retries, and the age of records and producers. It does not drive request
+ * timeouts, so advancing it never fails a pending call.
  */
 public final class TestClock implements Time {
     /** While the clock advances, each leap is at most this fraction of the distance covered so far: an eighth. */
@@ -52,16 +52,16 @@ public final class TestClock implements Time {
     }
 
     /**
-     * Advances the clock. Events that become due run in order, each at its own time, before the clock continues. So a
-     * member that hangs loses its partitions, while one that runs sends its pings in time. Returns when all resulting
-     * activity has ended, but does not wait for a handler that runs longer than a few seconds.
+     * Advances the clock. Timers fire in order, each at its scheduled time, so a hung member loses its partitions while
+     * a healthy one sends its heartbeats on time. Returns when all resulting activity has finished, but waits at most a
+     * few seconds for a running handler.
      *
-     * <p>For a long distance, the clock advances in leaps that increase with the distance. Events that repeat every few
-     * seconds then run once per leap.
+     * <p>Over long durations the clock advances in growing steps, and timers that repeat every few seconds fire once
+     * per step.
      */
     public void advance(Duration by) {
         if (by.isNegative()) {
-            throw new IllegalArgumentException("time does not go back: " + by);
+            throw new IllegalArgumentException("the duration must not be negative: " + by);
         }
         turning.lock();
         try {

@@ -47,7 +47,7 @@ final class Tidying implements AutoCloseable {
                         .forEach(name -> client.groups().delete(name, true));
             } catch (MillraceException e) {
                 if (!thread.isShutdown()) {
-                    LOG.warn("Topics and groups of a test that has ended are left: {}", e.getMessage());
+                    LOG.warn("Failed to delete the topics and groups of a finished test: {}", e.getMessage());
                 }
             }
         });

@@ -88,7 +88,8 @@ final class TurnedTimers extends AbstractExecutorService implements ScheduledExe
     /** Not supported: an advancing clock skips repeated runs, so there is no fixed rate. */
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, long first, long period, TimeUnit unit) {
-        throw new UnsupportedOperationException("by a clock that is turned there are pauses, and no rates");
+        throw new UnsupportedOperationException(
+                "the test clock does not support scheduleAtFixedRate; use scheduleWithFixedDelay");
     }
 
     private static <V> TurnedTask<V> schedule(TurnedTask<V> task, long afterNanos) {

@@ -1,6 +1,6 @@
 /**
- * Support for tests of applications. {@link io.millrace.testkit.MillraceExtension} provides a test with a broker,
- * unique names, and a clock that the test can advance.
+ * Test support for applications. {@link io.millrace.testkit.MillraceExtension} provides a broker, unique names, and a
+ * clock that tests can advance.
  */
 @NullMarked
 package io.millrace.testkit;

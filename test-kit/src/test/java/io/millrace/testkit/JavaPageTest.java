@@ -83,7 +83,7 @@ class JavaPageTest {
                 catchThrowable(() -> client.subscribe("orders").with(unknown)));
         String page = Files.readString(Path.of("../docs/reference/client-settings.md"));
         for (Throwable refusal : refusals) {
-            String known = String.valueOf(refusal.getMessage()).replaceFirst("(?s).*known are \\[(.*)]", "$1");
+            String known = String.valueOf(refusal.getMessage()).replaceFirst("(?s).*valid settings are \\[(.*)]", "$1");
             assertThat(known.split(", "))
                     .hasSizeGreaterThan(10)
                     .allSatisfy(key -> assertThat(page).contains("`" + key + "`"));

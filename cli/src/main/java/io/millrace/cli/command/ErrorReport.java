@@ -87,7 +87,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
     }
 
     private static String unreached(String message, String bootstrap) {
-        if (message.contains("the TLS connection fails")) {
+        if (message.contains("the TLS connection failed")) {
             return "Use --ca to specify the CA certificate, and --server-name to specify a host name in the"
                     + " broker's certificate.";
         }

@@ -300,7 +300,7 @@ public final class ClusterView {
                     Fault.of(
                             ErrorCode.INTERNAL,
                             "topic/" + topic,
-                            "the broker's description of the topic contradicts itself: " + e.getMessage()),
+                            "the broker returned inconsistent topic metadata: " + e.getMessage()),
                     e);
         }
         LOG.debug("Leaders of topic {}: {}", topic, image.leaders());
@@ -340,7 +340,7 @@ public final class ClusterView {
         try {
             learnBrokers(callNanos);
         } catch (FaultException e) {
-            LOG.debug("The brokers of the cluster could not be asked for: {}", e.getMessage());
+            LOG.debug("Failed to refresh the broker list: {}", e.getMessage());
             if (e.fault().code().isRetryable()) {
                 open.addAll(wanted);
             }
@@ -367,13 +367,13 @@ public final class ClusterView {
             return isForwarded() || (namesLeaders(description) && hasLeaders(image));
         } catch (FaultException e) {
             if (e.fault().code().isRetryable()) {
-                LOG.debug("What is known of topic {} could not be renewed: {}", topic, e.getMessage());
+                LOG.debug("Failed to refresh metadata for topic {}: {}", topic, e.getMessage());
                 return false;
             }
-            LOG.debug("Topic {} is forgotten: {}", topic, e.getMessage());
+            LOG.debug("Removed topic {} from the metadata cache: {}", topic, e.getMessage());
             forget(topic);
         } catch (RuntimeException e) {
-            LOG.warn("What is known of topic {} could not be renewed", topic, e);
+            LOG.warn("Failed to refresh metadata for topic {}", topic, e);
         }
         return true;
     }

@@ -61,7 +61,7 @@ public record PartitionCalls(ClusterView cluster) {
                     throw Fault.unknown(
                                     ErrorCode.INTERNAL,
                                     "broker/" + each.getKey(),
-                                    answers.size() + " answers came for " + asked.size() + " partitions")
+                                    answers.size() + " results were returned for " + asked.size() + " partitions")
                             .asException();
                 }
                 for (int i = 0; i < asked.size(); i++) {

@@ -157,7 +157,7 @@ public final class Rpc {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(Fault.of(ErrorCode.CANCELLED, "", "interrupted while waiting to try again"), e);
+            throw new FaultException(Fault.of(ErrorCode.CANCELLED, "", "interrupted while waiting to retry"), e);
         } finally {
             pauseLock.unlock();
         }

@@ -119,7 +119,7 @@ final class ChunkDecoder {
         return Fault.of(
                 ErrorCode.CORRUPT,
                 id.toString(),
-                "a fetched batch cannot be read: " + e.getMessage(),
+                "cannot decode a fetched batch: " + e.getMessage(),
                 new Fault.CorruptRange(position, resume));
     }
 }

@@ -81,7 +81,7 @@ record FetchAnswers(
                         Fault.of(
                                 ErrorCode.CORRUPT,
                                 partition.id().toString(),
-                                "a fetched batch has no readable header: " + e.getMessage(),
+                                "cannot decode the header of a fetched batch: " + e.getMessage(),
                                 new Fault.CorruptRange(at, at + 1)),
                         now);
             }
@@ -97,7 +97,11 @@ record FetchAnswers(
                 && settings.outOfRange() != FetchSettings.OutOfRange.FAIL
                 && fault.detail() instanceof Fault.OffsetRange range) {
             long to = settings.outOfRange() == FetchSettings.OutOfRange.START ? range.logStart() : range.logEnd();
-            LOG.warn("{}: offset {} cannot be read, going on at {} as configured", id, partition.fetchOffset(), to);
+            LOG.warn(
+                    "Position of {} is out of range at offset {}; resetting to offset {}",
+                    id,
+                    partition.fetchOffset(),
+                    to);
             partition.seek(to);
         } else if (fault.code().isRetryable()) {
             cluster.onRefused(id.topic(), id.partition(), lane.broker(), fault);
@@ -129,7 +133,7 @@ record FetchAnswers(
 
     /** Processes requests that get no response, because their stream has ended. */
     void lose(FetchLane lane, List<FetchLane.Asked> lost, Fault why, long now) {
-        LOG.debug("The fetch stream to {} ended: {}", lane.broker(), why);
+        LOG.debug("Fetch stream to {} closed: {}", lane.broker(), why);
         lane.pause().begin(settings.backoff(), random, now);
         for (FetchLane.Asked asked : lost) {
             prefetched.release(asked.reservedBytes());

@@ -159,11 +159,11 @@ final class FetchRequests {
         for (FetchLane lane : lanes.values()) {
             long silent = now - lane.oldestNanos(now) - settings.maxWaitNanos();
             if (silent >= settings.requestNanos()) {
-                LOG.warn("Broker {} has not answered a fetch in time: its stream is given up", lane.broker());
-                lane.abandon("no answer in time");
+                LOG.warn("Fetch request to broker {} timed out; closing the stream", lane.broker());
+                lane.abandon("the request timed out");
             } else if (silent >= SILENCE_NANOS && isDeposed(lane)) {
-                LOG.debug("Broker {} does not answer, and another one leads by now", lane.broker());
-                lane.abandon("another broker leads by now");
+                LOG.debug("Broker {} is not responding and is no longer the leader", lane.broker());
+                lane.abandon("the leader has changed");
             }
         }
     }

@@ -38,7 +38,7 @@ public final class JsonCodec<T> implements Codec<T> {
         try {
             return writer.writeValueAsBytes(value);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("this cannot be written as JSON: " + e.getOriginalMessage(), e);
+            throw new IllegalArgumentException("cannot serialize the value as JSON: " + e.getOriginalMessage(), e);
         }
     }
 

@@ -149,7 +149,7 @@ public final class Lanes<R> {
     private Lane<R> stop(Item<R> item) {
         Lane<R> lane = item.lane;
         if (!lane.running || lane.head() != item) {
-            throw new IllegalStateException("offset " + item.offset + " is not being handled");
+            throw new IllegalStateException("offset " + item.offset + " is not being processed");
         }
         lane.running = false;
         lane.track.running.remove(item);
@@ -191,7 +191,7 @@ public final class Lanes<R> {
     public OptionalLong resume(Track<R> track, long poisonOffset, boolean skip) {
         Lane<R> lane = track.parked.remove(poisonOffset);
         if (lane == null) {
-            throw new IllegalArgumentException("nothing is parked at offset " + poisonOffset);
+            throw new IllegalArgumentException("no key is parked at offset " + poisonOffset);
         }
         track.left -= lane.behind.size();
         if (lane.key != null) {

@@ -126,7 +126,7 @@ public record Progress(long position, long end, List<Long> unfinished) {
             long value = 0;
             for (int shift = 0; shift < 63; shift += 7) {
                 if (at == bytes.length) {
-                    throw new IllegalArgumentException("a number is cut off");
+                    throw new IllegalArgumentException("truncated varint");
                 }
                 byte each = bytes[at++];
                 value |= (long) (each & 0x7f) << shift;
@@ -134,7 +134,7 @@ public record Progress(long position, long end, List<Long> unfinished) {
                     return value;
                 }
             }
-            throw new IllegalArgumentException("a number is too long");
+            throw new IllegalArgumentException("varint too long");
         }
     }
 }

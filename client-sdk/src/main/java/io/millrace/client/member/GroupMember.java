@@ -174,9 +174,12 @@ public final class GroupMember {
         });
         boolean heard =
                 left.completeOnTimeout(false, LEAVE_NANOS, TimeUnit.NANOSECONDS).join();
-        LOG.debug("Left group {}, {}", settings.group(), heard ? "which knows" : "which will notice");
+        LOG.debug(
+                "Left group {} ({})",
+                settings.group(),
+                heard ? "confirmed by the coordinator" : "not confirmed; the session will time out");
         thread.execute(() -> {
-            abandon("the member has left");
+            abandon("the member has left the group");
             thread.shutdown();
         });
     }
@@ -242,8 +245,11 @@ public final class GroupMember {
     private void ping() {
         long patience = Math.max(SILENT_PINGS * pingNanos, isWelcome ? 0 : JOIN_NANOS);
         if (stream != null && isAsking && machineNanos.getAsLong() - askedNanos > patience) {
-            LOG.warn("The coordinator of group {} at {} is silent; looking for another", settings.group(), coordinator);
-            abandon("no answer in time");
+            LOG.warn(
+                    "Coordinator of group {} at {} is not responding; rediscovering the coordinator",
+                    settings.group(),
+                    coordinator);
+            abandon("the request timed out");
             retry();
         } else {
             ask(JoinRequest.newBuilder().setPing(report(++pings)).build());
@@ -307,7 +313,7 @@ public final class GroupMember {
     }
 
     private void welcome(JoinResponse.Welcome welcome) {
-        LOG.debug("Member {} of group {}, coordinated by {}", id, settings.group(), coordinator);
+        LOG.debug("Member {} joined group {} with coordinator {}", id, settings.group(), coordinator);
         isWelcome = true;
         failures = 0;
         moves = 0;
@@ -316,7 +322,7 @@ public final class GroupMember {
     }
 
     private void moved(JoinResponse.Moved moved) {
-        abandon("the coordinator is elsewhere");
+        abandon("the coordinator has moved");
         if (moved.hasLeader() && moves < MOVES_AT_ONCE) {
             moves++;
             connect(new BrokerAddress(
@@ -327,7 +333,7 @@ public final class GroupMember {
     }
 
     private void fenced(JoinResponse.Fenced fenced) {
-        LOG.warn("Group {} has put this member out: {}", settings.group(), fenced.getMessage());
+        LOG.warn("This member was fenced by group {}: {}", settings.group(), fenced.getMessage());
         abandon("fenced");
         duties.clear();
         if (fenced.getReason() == FencedReason.SESSION_TIMED_OUT) {
@@ -347,7 +353,7 @@ public final class GroupMember {
         if (leaving) {
             left.complete(true);
         } else if (why.code().isRetryable() || why.code() == ErrorCode.CANCELLED || why.code() == ErrorCode.INTERNAL) {
-            LOG.debug("The stream of group {} to {} ended: {}", settings.group(), coordinator, why);
+            LOG.debug("Stream of group {} to coordinator {} closed: {}", settings.group(), coordinator, why);
             retry();
         } else {
             end(why);

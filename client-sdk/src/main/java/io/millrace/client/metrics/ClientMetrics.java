@@ -35,14 +35,19 @@ public final class ClientMetrics implements Interceptor {
 
     /** Publishes the gauges of a subscription under the given name, until the subscription is garbage collected. */
     public void watch(String name, Subscription subscription) {
-        gauge("millrace.client.in.flight", name, subscription, "Records read and not finished", Subscription::inFlight);
+        gauge(
+                "millrace.client.in.flight",
+                name,
+                subscription,
+                "Records read but not yet processed",
+                Subscription::inFlight);
         gauge(
                 "millrace.client.parked",
                 name,
                 subscription,
-                "Keys that stand since a record of theirs has failed for good",
+                "Keys parked because a record failed permanently",
                 each -> each.parked().size());
-        gauge("millrace.client.lag", name, subscription, "Offsets between position and end", Subscription::lag);
+        gauge("millrace.client.lag", name, subscription, "Consumer lag, in offsets", Subscription::lag);
     }
 
     private void gauge(

@@ -28,7 +28,7 @@ record BatchEnds(Settlement settlement, BatchSource batches) {
                     batch.timestamps(),
                     batch.recordCount());
         } catch (RuntimeException e) {
-            LOG.error("A callback of {} failed; the records are stored all the same", queue, e);
+            LOG.error("Error in a send callback for {}; the records were stored", queue, e);
         }
         batches.end(batch, batch.isReusable());
     }
@@ -45,7 +45,7 @@ record BatchEnds(Settlement settlement, BatchSource batches) {
         try {
             settlement.failed(fault, batch.slots(), batch.recordCount());
         } catch (RuntimeException e) {
-            LOG.error("A callback failed while it was told of {}", fault, e);
+            LOG.error("Error in a send callback while reporting {}", fault, e);
         }
         // The transport may still read a batch that was sent. Its memory is not reused but garbage collected.
         batches.end(batch, neverSent);
@@ -53,7 +53,7 @@ record BatchEnds(Settlement settlement, BatchSource batches) {
 
     private static void endOnce(OutboundBatch batch) {
         if (batch.ended()) {
-            throw new IllegalStateException("the batch has ended before");
+            throw new IllegalStateException("the batch is already completed");
         }
         batch.end();
     }

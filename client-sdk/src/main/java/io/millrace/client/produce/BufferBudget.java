@@ -48,7 +48,7 @@ final class BufferBudget {
      */
     void take(long bytes, long timeoutNanos) {
         if (bytes > capacity) {
-            throw full("the record needs " + bytes + " bytes, more than the whole buffer", bytes);
+            throw full("the record needs " + bytes + " bytes, which exceeds the buffer size", bytes);
         }
         long deadline = nanos.getAsLong() + timeoutNanos;
         lock.lock();
@@ -59,14 +59,15 @@ final class BufferBudget {
                     throw Fault.of(
                                     ErrorCode.CANCELLED,
                                     "producer",
-                                    "the producer was closed while this send waited for room")
+                                    "the producer was closed while waiting for buffer space")
                             .asException();
                 }
                 long left = deadline - nanos.getAsLong();
                 if (left <= 0) {
                     throw full(
-                            "no room came free in " + timeoutNanos / 1_000_000
-                                    + " ms: records are sent faster than brokers acknowledge them, or none answers",
+                            "no space became available within " + timeoutNanos / 1_000_000
+                                    + " ms; records are being sent faster than the brokers acknowledge them, or no broker is"
+                                    + " reachable",
                             capacity - available.get() + bytes);
                 }
                 freed.awaitNanos(left);
@@ -74,7 +75,7 @@ final class BufferBudget {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new FaultException(
-                    Fault.of(ErrorCode.CANCELLED, "producer", "interrupted while waiting for room"), e);
+                    Fault.of(ErrorCode.CANCELLED, "producer", "interrupted while waiting for buffer space"), e);
         } finally {
             waiting.decrementAndGet();
             lock.unlock();

@@ -176,8 +176,8 @@ final class EarlyRecords {
         Fault late = Fault.of(
                 ErrorCode.DEADLINE_EXCEEDED,
                 "topic/" + topic,
-                "nothing was learnt of the topic within " + TimeUnit.NANOSECONDS.toMillis(deliveryNanos)
-                        + " ms; the last try failed with " + why.code() + ": " + why.message());
+                "the topic's metadata was not available within " + TimeUnit.NANOSECONDS.toMillis(deliveryNanos)
+                        + " ms; the last attempt failed with " + why.code() + ": " + why.message());
         for (EarlyRecord each = next(true); each != null; each = next(true)) {
             outcome.refuse(each, late);
         }

@@ -38,7 +38,8 @@ final class PartitionChoice {
                 throw Fault.of(
                                 ErrorCode.UNKNOWN_PARTITION,
                                 "topic/" + image.name() + "/" + partition,
-                                "the topic has the partitions 0 to " + (image.partitionCount() - 1))
+                                "the partition does not exist; the topic has partitions 0 to "
+                                        + (image.partitionCount() - 1))
                         .asException();
             }
             return partition;
@@ -52,7 +53,7 @@ final class PartitionChoice {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
                             "topic/" + image.name(),
-                            "the topic's placement is CLIENT: each record must name its partition")
+                            "the topic's placement is CLIENT, so each record must specify a partition")
                     .asException();
         }
         return queues.chooseWithoutKey(image.partitionCount());

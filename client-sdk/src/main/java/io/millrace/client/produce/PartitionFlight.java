@@ -183,7 +183,7 @@ final class PartitionFlight {
         if (batch.session() == null) {
             ProducerSession of = session;
             if (of == null) {
-                throw new IllegalStateException("no session");
+                throw new IllegalStateException("no producer session");
             }
             batch.sequence(of, nextSequence);
             nextSequence = ProducerSession.advance(nextSequence, batch.recordCount());

@@ -83,7 +83,7 @@ final class ProducerSessions {
     }
 
     void refused(SenderEvent.SessionRefused refused) {
-        LOG.warn("No producer id was given, trying again: {}", refused.why());
+        LOG.warn("Failed to obtain a producer id; will retry: {}", refused.why());
         refusal = refused.why();
         pausedUntilNanos = nanos.getAsLong() + settings.backoff().longestNanos();
         PartitionQueue queue = refused.queue();
@@ -127,7 +127,7 @@ final class ProducerSessions {
         } catch (FaultException e) {
             mailbox.post(new SenderEvent.SessionRefused(queue, e.fault()));
         } catch (RuntimeException e) {
-            LOG.warn("Asking for a producer id failed", e);
+            LOG.warn("Unexpected error while requesting a producer id", e);
             mailbox.post(new SenderEvent.SessionRefused(
                     queue, Fault.of(ErrorCode.INTERNAL, "producer", String.valueOf(e.getMessage()))));
         }

@@ -237,7 +237,8 @@ public final class RecordSender {
             throw Fault.of(
                             ErrorCode.BATCH_TOO_LARGE,
                             "topic/" + topic,
-                            "the record needs a batch of " + whole + " bytes; the limit is " + settings.maxBatchBytes(),
+                            "the record is too large: its batch would have " + whole + " bytes; the limit is "
+                                    + settings.maxBatchBytes(),
                             new Fault.LimitHit("max.batch.bytes", settings.maxBatchBytes(), whole))
                     .asException();
         }
@@ -249,8 +250,8 @@ public final class RecordSender {
             throw Fault.of(
                             ErrorCode.OVERLOADED,
                             "producer",
-                            "the buffer is full, and a callback must not wait for room: the thread that makes room is"
-                                    + " its own")
+                            "the producer's buffer is full, and send cannot block in a callback because that would"
+                                    + " deadlock")
                     .asException();
         }
         mailbox.wake();
@@ -292,11 +293,12 @@ public final class RecordSender {
      */
     public void flush() {
         if (Thread.currentThread() == thread) {
-            throw new IllegalStateException("flush in a callback would wait for itself");
+            throw new IllegalStateException("flush cannot be called from a callback because it would deadlock");
         }
         // Each batch ends with its delivery timeout at the latest; the additional time is for slow callbacks.
         if (!await(settings.deliveryNanos() + TimeUnit.SECONDS.toNanos(30))) {
-            throw Fault.unknown(ErrorCode.INTERNAL, "producer", "batches have outlived the delivery timeout")
+            throw Fault.unknown(
+                            ErrorCode.INTERNAL, "producer", "some batches are still pending after the delivery timeout")
                     .asException();
         }
     }

@@ -108,8 +108,8 @@ final class Sender implements Runnable {
             failAll(Fault.of(
                     ErrorCode.CANCELLED, "producer", "the producer was closed before the record could be sent"));
         } catch (RuntimeException | Error e) {
-            LOG.error("The producer's sender failed; nothing is sent any more", e);
-            failAll(Fault.of(ErrorCode.INTERNAL, "producer", "the producer's sender failed: " + e));
+            LOG.error("The producer's sender thread failed; no more records will be sent", e);
+            failAll(Fault.of(ErrorCode.INTERNAL, "producer", "the producer's sender thread failed: " + e));
             throw e;
         } finally {
             lanes.values().forEach(each -> each.abandon("the producer is closed"));
@@ -307,7 +307,7 @@ final class Sender implements Runnable {
         if (stopped) {
             return;
         }
-        LOG.debug("The stream to {} ended: {}", closed.lane().broker(), closed.why());
+        LOG.debug("Produce stream to {} closed: {}", closed.lane().broker(), closed.why());
         closed.lane().pause().begin(settings.backoff(), random, nanos.getAsLong());
         for (BrokerLane.Request request : lost) {
             for (BrokerLane.Part part : request.parts()) {
@@ -370,7 +370,7 @@ final class Sender implements Runnable {
                 giveUp(part, fault);
                 return;
             }
-            LOG.warn("{}: the broker misses a batch that was given up; going on under a new epoch", part.queue());
+            LOG.warn("Sequence gap in {} after a failed batch; continuing with a new producer epoch", part.queue());
             flight.breakAfter(batch.order() - 1);
         }
         sendAgain(part, fault);
@@ -388,7 +388,7 @@ final class Sender implements Runnable {
                     ? Fault.unknown(
                             fault.code(),
                             fault.resource(),
-                            "an earlier attempt may have been stored, and the broker has forgotten the producer: "
+                            "an earlier attempt may have been stored, and the broker no longer has the producer's state: "
                                     + fault.message())
                     : fault;
             giveUp(part, unknown);
@@ -451,10 +451,10 @@ final class Sender implements Runnable {
         long silent = now - lane.oldestNanos(now);
         if (silent >= settings.requestNanos()) {
             LOG.warn(
-                    "Broker {} has not answered for {} ms: its stream is given up",
+                    "Broker {} has not responded for {} ms; closing the produce stream",
                     lane.broker(),
                     TimeUnit.NANOSECONDS.toMillis(settings.requestNanos()));
-            lane.abandon("no answer in time");
+            lane.abandon("the request timed out");
         } else if (silent >= SILENCE_NANOS) {
             boolean deposed = false;
             for (BrokerLane.Part part : lane.oldest()) {
@@ -464,8 +464,8 @@ final class Sender implements Runnable {
                 cluster.onSilent(queue.topic(), lane.broker());
             }
             if (deposed) {
-                LOG.debug("Broker {} does not answer, and another one leads by now", lane.broker());
-                lane.abandon("another broker leads by now");
+                LOG.debug("Broker {} is not responding and is no longer the leader", lane.broker());
+                lane.abandon("the leader has changed");
             }
         }
     }
@@ -491,10 +491,10 @@ final class Sender implements Runnable {
 
     private Fault expired(PartitionQueue queue, OutboundBatch batch, boolean unknown) {
         Fault last = batch.lastFault() != null ? batch.lastFault() : sessions.refusal();
-        String message =
-                "not acknowledged within " + TimeUnit.NANOSECONDS.toMillis(settings.deliveryNanos()) + " ms, after "
-                        + batch.attempts() + " attempts"
-                        + (last == null ? "" : "; the last failed with " + last.code() + ": " + last.message());
+        String message = "the batch was not acknowledged within "
+                + TimeUnit.NANOSECONDS.toMillis(settings.deliveryNanos()) + " ms, after "
+                + batch.attempts() + " attempts"
+                + (last == null ? "" : "; the last attempt failed with " + last.code() + ": " + last.message());
         return new Fault(
                 ErrorCode.DEADLINE_EXCEEDED,
                 message,
@@ -571,6 +571,6 @@ final class Sender implements Runnable {
         return Fault.unknown(
                 ErrorCode.UNKNOWN_OUTCOME,
                 queue.toString(),
-                "sent, and not acknowledged before the producer ended: " + fault.message());
+                "the batch was sent but not acknowledged before the producer stopped: " + fault.message());
     }
 }

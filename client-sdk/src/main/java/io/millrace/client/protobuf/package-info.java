@@ -1,7 +1,4 @@
-/**
- * Codec for keys and values as protobuf messages. This is the only package of the client whose API exposes protobuf
- * types.
- */
+/** Codec for protobuf keys and values. The only client package that exposes protobuf types. */
 @NullMarked
 package io.millrace.client.protobuf;
 

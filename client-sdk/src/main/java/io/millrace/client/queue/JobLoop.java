@@ -149,7 +149,9 @@ public final class JobLoop {
         boolean isDone = drained.completeOnTimeout(false, settings.drainNanos(), TimeUnit.NANOSECONDS)
                 .join();
         if (!isDone) {
-            LOG.warn("Handlers of queue {} did not end in time, and are interrupted", settings.queue());
+            LOG.warn(
+                    "Interrupting handlers of queue {} that are still running after the drain timeout",
+                    settings.queue());
         }
         CompletableFuture<Boolean> quiet = new CompletableFuture<>();
         run(() -> giveUp(quiet));
@@ -169,11 +171,11 @@ public final class JobLoop {
                 try {
                     task.run();
                 } catch (RuntimeException e) {
-                    LOG.error("The worker of queue {} failed by a bug", settings.queue(), e);
+                    LOG.error("Unexpected error in the worker for queue {}", settings.queue(), e);
                 }
             });
         } catch (RejectedExecutionException e) {
-            LOG.debug("The worker has ended", e);
+            LOG.debug("Ignoring a task because the worker has stopped", e);
         }
     }
 
@@ -181,7 +183,7 @@ public final class JobLoop {
         try {
             var unused = thread.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("The worker has ended", e);
+            LOG.debug("Ignoring a task because the worker has stopped", e);
         }
     }
 
@@ -225,8 +227,10 @@ public final class JobLoop {
             boolean isReplaceable = !isLeader || line.target().forwardTo().isPresent();
             if (isReplaceable && line.isSilent(machineNanos.getAsLong(), graceNanos)) {
                 // The broker will not respond to the pending settlements; they are sent to the new leader.
-                line.cancel("the broker is silent");
-                closed(line, Fault.of(ErrorCode.CANCELLED, "broker/" + line.address(), "It is silent."));
+                line.cancel("the broker is not responding");
+                closed(
+                        line,
+                        Fault.of(ErrorCode.CANCELLED, "broker/" + line.address(), "The broker is not responding."));
                 continue;
             }
             boolean isNeeded =
@@ -259,7 +263,7 @@ public final class JobLoop {
             lines.put(target, line[0]);
             line[0].hello(settings.queue(), session, settings.clientId(), time.nanos(), machineNanos.getAsLong());
         } catch (FaultException e) {
-            LOG.debug("No stream to {}", broker, e);
+            LOG.debug("Failed to open a stream to {}", broker, e);
         }
     }
 
@@ -277,15 +281,15 @@ public final class JobLoop {
             end(why);
             return;
         }
-        LOG.debug("The stream of queue {} to {} is over: {}", settings.queue(), line.address(), why.message());
+        LOG.debug("Stream of queue {} to {} closed: {}", settings.queue(), line.address(), why.message());
         cluster.onSilent(settings.topic(), line.address());
         retrySoon();
     }
 
     /** Ends the worker, because it cannot continue. */
     private void end(Fault why) {
-        LOG.warn("The worker of queue {} ends: {}", settings.queue(), why.message());
-        lines.values().forEach(other -> other.cancel("the worker ends"));
+        LOG.warn("Stopping the worker for queue {}: {}", settings.queue(), why.message());
+        lines.values().forEach(other -> other.cancel("the worker is stopping"));
         lines.clear();
         held.values().forEach(job -> job.interrupt());
         held.clear();
@@ -328,7 +332,7 @@ public final class JobLoop {
             HeldJob job = new HeldJob(message, line, machineNanos.getAsLong(), end);
             HeldJob before = held.put(Place.of(message), job);
             if (before != null) {
-                lost(before, "it was delivered again");
+                lost(before, "the message was redelivered");
             }
             if (isDraining || end - now <= 0) {
                 ended(job, GIVEN_BACK);
@@ -459,7 +463,7 @@ public final class JobLoop {
 
     private void lost(HeldJob job, String why) {
         LOG.warn(
-                "The lease of message {} in partition {} of queue {} is lost: {}",
+                "Lost the lease on offset {} in partition {} of queue {}: {}",
                 job.message().getOffset(),
                 job.message().getPartition(),
                 settings.queue(),
@@ -480,9 +484,9 @@ public final class JobLoop {
             }
             // The lease must not expire before the next check.
             if (left <= tickNanos()) {
-                giveUp(job, "it could not be extended in time");
+                giveUp(job, "its lease could not be renewed in time");
             } else if (job.line().unheardNanos(machineNanos.getAsLong()) > graceNanos - tickNanos()) {
-                giveUp(job, "its broker is silent");
+                giveUp(job, "the broker is not responding");
             } else if (!job.isExtending() && (left < leaseNanos / 2 || isMoved(job))) {
                 extend(job, now);
             }
@@ -496,7 +500,7 @@ public final class JobLoop {
      */
     private void giveUp(HeldJob job, String why) {
         LOG.warn(
-                "Message {} in partition {} of queue {} is given up: {}",
+                "Abandoning the message at offset {} in partition {} of queue {}: {}",
                 job.message().getOffset(),
                 job.message().getPartition(),
                 settings.queue(),

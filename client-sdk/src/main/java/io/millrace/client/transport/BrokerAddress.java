@@ -8,7 +8,7 @@ public record BrokerAddress(String host, int port) {
 
     public BrokerAddress {
         if (host.isEmpty()) {
-            throw new IllegalArgumentException("host is empty");
+            throw new IllegalArgumentException("host must not be empty");
         }
         if (port < 1 || port > 65535) {
             throw new IllegalArgumentException("port must be between 1 and 65535, not " + port);
@@ -20,22 +20,22 @@ public record BrokerAddress(String host, int port) {
         int scheme = text.indexOf("://");
         if (scheme >= 0) {
             throw new IllegalArgumentException(
-                    "a broker's address is host:port: leave out \"" + text.substring(0, scheme + 3) + "\"");
+                    "a broker address must be host:port; remove \"" + text.substring(0, scheme + 3) + "\"");
         }
         int colon = text.lastIndexOf(':');
         if (colon < 1) {
-            throw new IllegalArgumentException("a broker's address is host:port, not \"" + text + "\"");
+            throw new IllegalArgumentException("a broker address must be host:port, not \"" + text + "\"");
         }
         String host = text.substring(0, colon);
         if (host.startsWith("[") && host.endsWith("]")) {
             host = host.substring(1, host.length() - 1);
         } else if (host.indexOf(':') >= 0) {
-            throw new IllegalArgumentException("an IPv6 address stands in brackets: [" + host + "]:port");
+            throw new IllegalArgumentException("an IPv6 address must be enclosed in brackets: [" + host + "]:port");
         }
         try {
             return new BrokerAddress(host, Integer.parseInt(text.substring(colon + 1)));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("the port of \"" + text + "\" is no number", e);
+            throw new IllegalArgumentException("the port in \"" + text + "\" is not a number", e);
         }
     }
 
@@ -48,7 +48,7 @@ public record BrokerAddress(String host, int port) {
             }
         }
         if (addresses.isEmpty()) {
-            throw new IllegalArgumentException("bootstrap names no broker: it must be host:port,host:port");
+            throw new IllegalArgumentException("bootstrap must list at least one broker, as host:port,host:port");
         }
         return List.copyOf(addresses);
     }

@@ -118,7 +118,7 @@ public final class Connection {
 
             @Override
             public void onError(Throwable failure) {
-                LOG.debug("The login at {} is not renewed yet", address, failure);
+                LOG.debug("Failed to re-authenticate with {}", address, failure);
             }
 
             @Override
@@ -187,7 +187,7 @@ public final class Connection {
             managed.notifyWhenStateChanged(state, changed::countDown);
             try {
                 if (!changed.await(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
-                    throw Fault.of(ErrorCode.DEADLINE_EXCEEDED, resource(), "no connection was made in time")
+                    throw Fault.of(ErrorCode.DEADLINE_EXCEEDED, resource(), "timed out while connecting")
                             .asException();
                 }
             } catch (InterruptedException e) {

@@ -54,7 +54,7 @@ final class Login implements ClientInterceptor {
                 token = next;
             }
         } catch (RuntimeException e) {
-            LOG.warn("The token cannot be read again, and the earlier one stays in use: {}", e.toString());
+            LOG.warn("Failed to reload the token; continuing with the previous one: {}", e.toString());
         }
     }
 

@@ -47,7 +47,7 @@ public final class StatusTranslator {
             } catch (InvalidProtocolBufferException e) {
                 return new Fault(
                         ErrorCode.INTERNAL,
-                        "the broker's error cannot be read: " + e.getMessage(),
+                        "cannot parse the broker's error details: " + e.getMessage(),
                         resource,
                         whenUnknown,
                         null);
@@ -57,7 +57,7 @@ public final class StatusTranslator {
         if (message.contains(HTTP_1)) {
             return new Fault(
                     ErrorCode.UNSUPPORTED_VERSION,
-                    "this is the port of an HTTP server; a broker has another one for gRPC, 7070 by default",
+                    "this is an HTTP port; connect to the broker's gRPC port, 7070 by default",
                     resource,
                     Effect.NOT_WRITTEN,
                     null);
@@ -65,7 +65,7 @@ public final class StatusTranslator {
         if (message.contains(TLS_ONLY)) {
             return new Fault(
                     ErrorCode.UNAUTHENTICATED,
-                    "the broker accepts only TLS, and the client is configured without it",
+                    "the broker accepts only TLS, but TLS is not enabled in the client",
                     resource,
                     Effect.NOT_WRITTEN,
                     null);
@@ -87,7 +87,8 @@ public final class StatusTranslator {
             case UNIMPLEMENTED ->
                 new Fault(
                         ErrorCode.UNSUPPORTED_VERSION,
-                        "the peer does not know this call; is it a Millrace broker of this version? " + message,
+                        "the server does not support this call; check that it is a Millrace broker of a"
+                                + " compatible version: " + message,
                         resource,
                         Effect.NOT_WRITTEN,
                         null);
@@ -97,7 +98,7 @@ public final class StatusTranslator {
 
     private static String message(Status status) {
         if (isCausedBy(status, SSLException.class)) {
-            return "the TLS connection fails: " + firstCause(status.getCause());
+            return "the TLS connection failed: " + firstCause(status.getCause());
         }
         StringBuilder text = new StringBuilder();
         if (status.getDescription() != null) {

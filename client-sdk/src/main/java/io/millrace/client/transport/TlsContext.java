@@ -36,7 +36,7 @@ final class TlsContext {
         try {
             this.version = read(null);
         } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalArgumentException("TLS is not possible: " + reason(e), e);
+            throw new IllegalArgumentException("invalid TLS configuration: " + reason(e), e);
         }
         this.live = new LiveSslContext(this::newest);
     }
@@ -53,7 +53,7 @@ final class TlsContext {
             version = next;
             return next.context();
         } catch (IOException | GeneralSecurityException e) {
-            LOG.warn("The changed files for TLS are not used: {}. The earlier ones stay in use.", reason(e));
+            LOG.warn("Failed to reload the TLS files; continuing with the previous ones: {}", reason(e));
             return known.context();
         }
     }

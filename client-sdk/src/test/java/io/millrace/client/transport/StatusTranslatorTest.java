@@ -63,7 +63,7 @@ class StatusTranslatorTest {
                 .withCause(new SSLHandshakeException("engine problem")
                         .initCause(new CertificateException("unable to find valid certification path")));
         Fault fault = StatusTranslator.of(refused, null, "broker/b:1", Effect.UNKNOWN);
-        assertThat(fault.message()).isEqualTo("the TLS connection fails: unable to find valid certification path");
+        assertThat(fault.message()).isEqualTo("the TLS connection failed: unable to find valid certification path");
         assertThat(fault.effect()).isEqualTo(Effect.NOT_WRITTEN);
     }
 
@@ -75,7 +75,7 @@ class StatusTranslatorTest {
                         "First received frame was not SETTINGS. Hex dump for first 5 bytes: 485454502f"));
         Fault fault = StatusTranslator.of(wrongPort, null, "broker/b:7071", Effect.UNKNOWN);
         assertThat(fault.code()).isEqualTo(ErrorCode.UNSUPPORTED_VERSION);
-        assertThat(fault.message()).contains("an HTTP server").contains("gRPC, 7070");
+        assertThat(fault.message()).contains("an HTTP port").contains("gRPC port, 7070");
         assertThat(fault.effect()).isEqualTo(Effect.NOT_WRITTEN);
     }
 

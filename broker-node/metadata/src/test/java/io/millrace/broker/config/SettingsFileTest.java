@@ -101,7 +101,7 @@ final class SettingsFileTest {
                 "listen: &a {b: *a}    | where settings belong (millrace.yaml, line 2)",
                 "listen.port: 70000    | listen.port: '70000' (millrace.yaml, line 2) is out of range",
                 "storage.segment-bytes: 10M | '10M' is ambiguous",
-                "storage.segment-bytes: 9 parsecs | unknown unit; the units are B, KB, MB, GB, TB, KiB, MiB, GiB and"
+                "storage.segment-bytes: 9 parsecs | unknown unit; valid units are B, KB, MB, GB, TB, KiB, MiB, GiB and"
                         + " TiB (millrace.yaml, line 2)"
             })
     void namesTheLineOfEveryFault(String line, String message) {
