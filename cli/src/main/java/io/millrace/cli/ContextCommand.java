@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
             "  millrace context use staging",
             "  millrace topic list --context production",
             "",
-            "Contexts are stored in millrace/contexts.properties under XDG_CONFIG_HOME (default:" + " ~/.config)."
+            "Contexts are stored in millrace/contexts.properties under XDG_CONFIG_HOME (default: ~/.config)."
         })
 final class ContextCommand extends CommandGroup {
     ContextCommand() {

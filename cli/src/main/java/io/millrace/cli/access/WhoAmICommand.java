@@ -17,7 +17,7 @@ public final class WhoAmICommand extends ListingCommand {
         if (isForScripts()) {
             printValue(identity);
         } else if (identity.name().isEmpty()) {
-            print(identity.isSecured() ? "no login; 'millrace login' makes one" : "no login, and none is required");
+            print(identity.isSecured() ? "no login; log in with 'millrace login'" : "no login, and none is required");
         } else {
             print(identity.name()
                     + (identity.isAdministrator() ? ", administrator" : "")

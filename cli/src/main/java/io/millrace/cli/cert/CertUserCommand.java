@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  millrace cert user billing --days 90 --out certs",
-            "  millrace topic list --ca certs/ca.pem --cert certs/users/billing/user.pem --cert-key"
-                    + " certs/users/billing/user.key"
+            "  millrace topic list --ca certs/ca.pem --cert certs/users/billing/user.pem \\",
+            "      --cert-key certs/users/billing/user.key"
         })
 final class CertUserCommand extends TerminalCommand {
     @Parameters(paramLabel = "NAME", description = "User name.")

@@ -25,6 +25,7 @@ final class CertificateOptions {
 
     @Option(
             names = "--days",
+            paramLabel = "DAYS",
             defaultValue = "3650",
             description = "Validity period of the certificates in days. Default: ${DEFAULT-VALUE}.")
     private int days = 3650;

@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
         name = "add",
         header = "Move a share of the replicas and leaders to a new broker.",
         description = {
-            "First start the broker with the cluster's cluster.seeds. It joins automatically and"
+            "First start the broker with the same cluster.seeds as the others. It joins automatically and"
                     + " accepts clients. This command then moves replicas to it, a few shards at a time, until"
                     + " the brokers are balanced. It also cancels a drain of the broker."
         },

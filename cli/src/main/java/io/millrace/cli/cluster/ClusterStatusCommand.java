@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
             "  millrace cluster status",
             "  millrace status --bootstrap broker-1:7070 -o json",
             "",
-            "Exits with 0 if the cluster is healthy, and with 4 if it reports a problem or a shard" + " has no leader."
+            "Exits with 0 if the cluster is healthy, and with 4 if it reports a problem or a shard has no leader."
         })
 public final class ClusterStatusCommand extends ListingCommand {
     @Override

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
         header = "Run a self-checking demo with a temporary broker.",
         description = "Starts a temporary broker and appends 200,000 flight events. Replays them from the"
                 + " beginning, from a timestamp and by key, then kills the broker (kill -9) while a"
-                + " consumer group is reading. Verifies every record that it reads, and deletes its data" + " on exit.",
+                + " consumer group is reading. Verifies every record that it reads, and deletes its data on exit.",
         footer = {"", "Examples:", "  millrace demo", "  millrace demo --keep"})
 public final class DemoCommand extends TerminalCommand {
     private static final String EVENTS = "flights-200k.ndjson.gz";

@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
         name = "redrive",
         header = "Retry a queue's dead messages.",
         description =
-                "The messages are redelivered from their original offsets in the topic. They are not" + " republished.",
+                "The messages are redelivered from their original offsets in the topic. They are not republished.",
         footer = {
             "",
             "Examples:",

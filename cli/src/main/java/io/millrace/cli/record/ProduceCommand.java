@@ -37,14 +37,14 @@ import picocli.CommandLine.Parameters;
         name = "produce",
         header = "Write records to a topic from files or standard input.",
         description = "Reads JSON, CSV or lines of text. Input compressed with gzip or zstd is decompressed"
-                + " automatically. A record is acknowledged after a majority of replicas have written it" + " to disk.",
+                + " automatically. A record is acknowledged after a majority of replicas have written it to disk.",
         footer = {
             "",
             "Formats:",
             "  auto    detect the format: CSV if the file name ends with .csv or .tsv, otherwise JSON",
             "  ndjson  one JSON value per line",
             "  json    multi-line JSON values, or one array with one record per element",
-            "  csv     a header and rows, separated by commas, semicolons or tabs; each row becomes" + " a JSON",
+            "  csv     a header and rows, separated by commas, semicolons or tabs; each row becomes a JSON",
             "          object with string values",
             "  tsv     like csv, separated by tabs",
             "  lines   one record per line of text",
@@ -53,7 +53,7 @@ import picocli.CommandLine.Parameters;
             "Empty lines are skipped and counted in the summary. Trailing carriage returns are removed.",
             "An invalid line is reported with its file and line number, and stops the command unless"
                     + " you specify --on-error skip.",
-            "Records that time out may still have been stored. They are counted separately from" + " failed records.",
+            "Records that time out may still have been stored. They are counted separately from failed records.",
             "",
             "Examples:",
             "  millrace produce flights flights.ndjson.gz --key /origin --timestamp /date",

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  millrace work emails --exec './send.sh \"$MILLRACE_KEY\"'",
-            "  millrace work thumbnails --exec 'convert - -resize 200 \"/out/$MILLRACE_OFFSET.png\"' --concurrency 4",
+            "  millrace work images --exec 'convert - -resize 200 \"$MILLRACE_OFFSET.png\"' --concurrency 4",
             "  millrace work emails --exec 'cat >> done.txt' --max 100",
             "  millrace work reports --exec ./nightly.sh --until-empty"
         })
