@@ -19,8 +19,8 @@ import io.millrace.kafka.api.security.SecurityApis;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.ClassicGroup;
 import io.millrace.kafka.metrics.ApiTimes;
+import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.metrics.Rebalances;
-import io.millrace.kafka.metrics.Traffic;
 import io.millrace.kafka.wire.KafkaServer;
 import io.millrace.kafka.wire.WarmUp;
 import io.millrace.time.Time;
@@ -74,7 +74,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
     public FrontEnd start(BrokerConfig config, Core core, FrontEndContext around) {
         BrokerConfig.Kafka kafka = config.kafka();
         BrokerConfig.Limits limits = config.limits();
-        Traffic traffic = new Traffic(around.nanos());
+        KafkaTraffic traffic = new KafkaTraffic(around.nanos());
         traffic.publish(around.metrics());
         ExecutorService workers = Executors.newFixedThreadPool(kafka.threads(), threads("kafka-workers"));
         ExecutorService bulkCalls = blockingPool("kafka-bulk-calls", BULK_CALLS);
@@ -209,7 +209,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
             FrontEndContext around,
             Apis apis,
             Executor workers,
-            Traffic traffic) {
+            KafkaTraffic traffic) {
         BrokerConfig.Limits limits = config.limits();
         int frameBytes = Math.max(MIN_FRAME_BYTES, limits.maxBatchBytes() + FRAME_OVERHEAD_BYTES);
         return KafkaServer.start(

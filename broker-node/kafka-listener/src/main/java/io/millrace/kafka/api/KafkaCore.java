@@ -16,7 +16,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.metrics.ApiTimes;
-import io.millrace.kafka.metrics.Traffic;
+import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.settings.TopicSettings;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -56,7 +56,7 @@ public record KafkaCore(
         Duration requestTimeout,
         int maxResponseBytes,
         BrokerConfig config,
-        Traffic traffic,
+        KafkaTraffic traffic,
         ApiTimes times) {
     static final int NONE = -1;
 

@@ -14,7 +14,7 @@ import io.millrace.kafka.api.call.DisconnectException;
 import io.millrace.kafka.api.call.SeenGaps;
 import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.fault.KafkaError;
-import io.millrace.kafka.metrics.Traffic;
+import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -76,7 +76,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean isLoggingIn;
 
     /** @param workers parse and handle requests with many elements */
-    record Services(Apis apis, Admission admission, Executor workers, Semaphore unstoredBatches, Traffic traffic) {}
+    record Services(
+            Apis apis, Admission admission, Executor workers, Semaphore unstoredBatches, KafkaTraffic traffic) {}
 
     /**
      * @param maxProduceBytes the maximum size of a Produce request

@@ -11,7 +11,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.call.UnstoredBatches;
-import io.millrace.kafka.metrics.Traffic;
+import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelOption;
@@ -59,7 +59,7 @@ public final class KafkaServer implements AutoCloseable {
      * @throws FaultException PORT_IN_USE
      */
     public static KafkaServer start(
-            Settings settings, Apis apis, Admission admission, Executor workers, Traffic traffic) {
+            Settings settings, Apis apis, Admission admission, Executor workers, KafkaTraffic traffic) {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(settings.threads(), NioIoHandler.newFactory());
         Connection.Limits limits = new Connection.Limits(
                 settings.maxProduceBytes(),

@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
  * Counts the traffic of Kafka's clients. It also logs, at most once a minute each, what clients may not report: that
  * records were deleted before a client read them, and that a client uses an API that is not served. Thread safe.
  */
-public final class Traffic {
-    private static final Logger LOG = LoggerFactory.getLogger(Traffic.class);
+public final class KafkaTraffic {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaTraffic.class);
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final LongAdder requests = new LongAdder();
@@ -26,7 +26,7 @@ public final class Traffic {
     private final AtomicLong refusedLogged;
     private final AtomicLong outOfRangeLogged;
 
-    public Traffic(LongSupplier nanos) {
+    public KafkaTraffic(LongSupplier nanos) {
         this.nanos = nanos;
         long longAgo = nanos.getAsLong() - PAUSE_NANOS;
         this.refusedLogged = new AtomicLong(longAgo);
