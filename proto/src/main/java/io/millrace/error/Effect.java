@@ -1,6 +1,6 @@
 package io.millrace.error;
 
-/** What is known about the effect of a failed request. */
+/** Whether a failed request was written. */
 public enum Effect {
     /** Nothing was written, and nothing will be written. */
     NOT_WRITTEN,

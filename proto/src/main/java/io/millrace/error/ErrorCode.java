@@ -96,13 +96,13 @@ public enum ErrorCode {
                     + " requeued or leased to another worker."),
     QUEUE_NOT_EMPTY(85, Retry.NEVER, "The queue contains dead-lettered messages. Use force to delete it anyway.");
 
-    /** Which broker a client should send a retry of the same request to. */
+    /** Where to retry a failed request. */
     public enum Retry {
-        /** None: a retry does not help. */
+        /** The request must not be retried. */
         NEVER,
-        /** The same broker, after a pause. */
+        /** The same broker, after a backoff. */
         SAME,
-        /** The broker that the error or refreshed cluster metadata names. */
+        /** The leader given in the error or in refreshed metadata. */
         ELSEWHERE
     }
 

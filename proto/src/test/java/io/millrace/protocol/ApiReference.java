@@ -106,7 +106,7 @@ final class ApiReference {
                 The gRPC API of a broker, on port 7070. [clients.md](../develop/clients.md) shows how to call it from any language.
                 Errors are returned as [ErrorDetail](#errordetail), with the codes in [errors.md](errors.md).
 
-                A call `X` takes an `XRequest` and returns an `XResponse`; those without fields are not shown. Each field is listed as
+                A call `X` takes an `XRequest` and returns an `XResponse`; empty messages are not shown. Each field is listed as
                 `name` (number, type). Field numbers are permanent, and both sides ignore unknown fields. Timestamps count from the
                 Unix epoch, in the unit that the field name gives. *Shard time* is the monotonic timestamp in a shard's log.
                 """);
