@@ -12,7 +12,6 @@ import io.millrace.broker.config.ProtocolPort;
 import io.millrace.broker.config.Setting;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
@@ -29,7 +28,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,18 +56,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         BrokerConfig.Limits limits = config.limits();
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
                 Math.max(1, Runtime.getRuntime().availableProcessors() / 4), NioIoHandler.newFactory());
-        RemoteQueues others = config.peers().isStandalone()
-                ? null
-                : new RemoteQueues(
-                        config.cluster().brokerId(),
-                        core.partitions(),
-                        around.silentBrokers(),
-                        limits,
-                        around.tls().peers(),
-                        loops,
-                        core.logins(),
-                        around.nanos());
-        QueueRouter ways = new QueueRouter(core, others, around.calls(), around.nanos());
+        QueueRouter ways = new QueueRouter(core, around);
         AmqpQueues queues = new AmqpQueues(core, config, ways, around.health(), around.calls(), around.nanos());
         Publisher publisher = new Publisher(core, ways, loops, around.calls(), InstantSource.system(), around.nanos());
         ExchangesByVhost exchanges = new ExchangesByVhost(core, queues, around.calls());
@@ -90,7 +77,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 limits.maxBatchBytes() - PROPERTIES_BYTES);
         AmqpServer server =
                 new AmqpServer(loops, services, around.connectionLimits().apply("AMQP"));
-        Running running = new Running(server, others, loops, new ArrayList<>());
+        Running running = new Running(server, ways, loops, new ArrayList<>());
         queues.deleteAbandoned();
         try {
             running.ports().addAll(listen(config, core.clientLogins().isRequired(), server));
@@ -113,8 +100,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         return running;
     }
 
-    /** @param others null: the broker is standalone */
-    private record Running(AmqpServer server, @Nullable RemoteQueues others, EventLoopGroup loops, List<OpenPort> ports)
+    private record Running(AmqpServer server, QueueRouter router, EventLoopGroup loops, List<OpenPort> ports)
             implements FrontEnd {
         @Override
         public List<BrokerEntry.Listener> listeners() {
@@ -124,9 +110,8 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         @Override
         public void stop(Duration grace) {
             server.close();
-            if (others != null) {
-                others.close();
-            }
+            router.close();
+
             loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
         }
     }

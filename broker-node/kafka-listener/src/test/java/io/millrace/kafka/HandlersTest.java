@@ -3,9 +3,9 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.cluster.AtLeader;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -14,6 +14,8 @@ import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.peer.PeerClient;
+import io.millrace.broker.tls.BrokerTls;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.metrics.ApiTimes;
 import io.millrace.record.BatchBuilder;
@@ -134,9 +136,10 @@ class HandlersTest {
     @Test
     @SuppressWarnings("NullAway") // Without a leader, no change is sent or applied.
     void aProducerRetriesWhileTheMetadataHasNoLeader() throws Exception {
-        AtLeader noLeader = new AtLeader(new LeaderTable(), System::nanoTime);
-        view.producerIds = new ProducerIds(
-                MetadataShard.inCluster(null, null, 1, noLeader, null, Duration.ofMillis(1), System::nanoTime));
+        PeerClient noPeers = new PeerClient(null, id -> null, BrokerTls.NONE.peers(), System::nanoTime);
+        LeaderClient noLeader = LeaderClient.inCluster(1, new LeaderTable(), noPeers, System::nanoTime);
+        view.producerIds =
+                new ProducerIds(MetadataShard.inCluster(null, null, noLeader, Duration.ofMillis(1), System::nanoTime));
         InitProducerIdRequestData request = new InitProducerIdRequestData().setTransactionalId(null);
         assertThat(view.ask(request, 5, InitProducerIdResponseData.class).errorCode())
                 .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());

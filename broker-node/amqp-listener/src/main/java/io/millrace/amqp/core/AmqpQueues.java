@@ -4,7 +4,6 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Waiting;

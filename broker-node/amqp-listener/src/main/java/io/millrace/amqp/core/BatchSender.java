@@ -5,6 +5,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
+import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
@@ -48,13 +49,13 @@ final class BatchSender {
     static final Duration MAX_LINGER = Duration.ofMillis(4);
 
     private static final int MIN_BURST = 16;
-    private static final int PAUSE_MILLIS = 50;
-    private static final int FULL_PAUSE_MILLIS = 500;
+
     private static final int MAX_BYTES = 1 << 20;
     private static final int BATCH_OVERHEAD = 1_024;
     private static final long NO_PRODUCER = -1;
 
     private final Target target;
+    private final Retry retry;
     private final Admission memory;
     private final EventLoop loop;
     private final InstantSource clock;
@@ -93,7 +94,7 @@ final class BatchSender {
         CompletableFuture<Long> newProducer();
 
         /** Whether a retry makes sense after a fault. */
-        boolean isPassing(Fault fault);
+        boolean isRetryable(Fault fault);
 
         /** The leader has no disk space for the next messages, or it has some again. */
         void isFull(boolean isFull);
@@ -126,8 +127,9 @@ final class BatchSender {
         }
     }
 
-    BatchSender(Target target, Admission memory, EventLoop loop, InstantSource clock, LongSupplier nanos) {
+    BatchSender(Target target, Retry retry, Admission memory, EventLoop loop, InstantSource clock, LongSupplier nanos) {
         this.target = target;
+        this.retry = retry;
         this.memory = memory;
         this.loop = loop;
         this.clock = clock;
@@ -233,6 +235,7 @@ final class BatchSender {
         unanswered--;
         if (fault == null) {
             batch.isStored = true;
+            retry.reset();
             linger.responded(batch.waiters.size(), nanos.getAsLong());
             for (Batch first = inFlight.peek(); first != null && first.isStored; first = inFlight.peek()) {
                 inFlight.remove();
@@ -250,7 +253,7 @@ final class BatchSender {
         }
     }
 
-    /** Sends the failed batches again, or gives up the oldest one. All batches in flight have an answer. */
+    /** Sends the failed batches again, or fails the oldest one. All batches in flight have an answer. */
     private void repair() {
         Batch first = inFlight.peek();
         Fault fault = first == null ? null : first.fault;
@@ -265,11 +268,11 @@ final class BatchSender {
             // Publishers are told that they are blocked, and wait for as long as it takes.
             target.isFull(true);
             inFlight.forEach(batch -> batch.deadlineNanos = nanos.getAsLong() + TIMEOUT.toNanos());
-            sendAllAfter(FULL_PAUSE_MILLIS);
-        } else if (target.isPassing(fault) && first.deadlineNanos - nanos.getAsLong() > 0) {
-            sendAllAfter(PAUSE_MILLIS);
+            retry.schedule(loop, this::sendAll);
+        } else if (target.isRetryable(fault) && first.deadlineNanos - nanos.getAsLong() > 0) {
+            retry.schedule(loop, this::sendAll);
         } else {
-            giveUp(first, fault);
+            fail(first, fault);
         }
     }
 
@@ -277,7 +280,7 @@ final class BatchSender {
      * Ends a batch with its fault. It may be stored, or not, so its numbers cannot be used again. A later batch that
      * may be stored fails, too: under new numbers it could be stored twice.
      */
-    private void giveUp(Batch first, Fault fault) {
+    private void fail(Batch first, Fault fault) {
         target.isFull(false);
         producer = NO_PRODUCER;
         for (Batch batch : List.copyOf(inFlight)) {
@@ -288,10 +291,6 @@ final class BatchSender {
             }
         }
         sendAll();
-    }
-
-    private void sendAllAfter(int millis) {
-        var unused = loop.schedule(this::sendAll, millis, TimeUnit.MILLISECONDS);
     }
 
     private void sendAll() {

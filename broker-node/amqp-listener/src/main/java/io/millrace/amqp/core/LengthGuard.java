@@ -1,6 +1,5 @@
 package io.millrace.amqp.core;
 
-import io.millrace.broker.forward.RemoteQueues;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;

@@ -93,7 +93,14 @@ public final class Publisher {
     private void publish(AmqpQueue queue, Message message, Properties read, Consumer<@Nullable Fault> stored) {
         UUID topic = queue.topic().id();
         BatchSender sender = sender(queue.topic());
-        Outcome outcome = new Outcome(queue, read.expiration() != null, stored);
+        boolean expires = read.expiration() != null;
+        Consumer<@Nullable Fault> outcome = fault -> {
+            if (expires && !queue.entry().settings().limits().areSet()) {
+                expiring.put(topic, queue);
+            }
+            // A deleted queue has dropped its messages.
+            stored.accept(fault == null || ways.exists(queue) ? fault : null);
+        };
         if (queue.declared().refusesSurplus()) {
             guards.computeIfAbsent(topic, id -> new LengthGuard(queue, ways, loops.next(), calls))
                     .add(done -> sender.add(message.body(), message.headers(queue, read), done), outcome);
@@ -108,29 +115,8 @@ public final class Publisher {
                 ? known
                 : senders.computeIfAbsent(
                         topic.id(),
-                        id -> new BatchSender(new QueueTopic(topic), batchMemory, loops.next(), clock, nanos));
-    }
-
-    /** Receives the result of one message in one queue. */
-    private final class Outcome implements Consumer<@Nullable Fault> {
-        private final AmqpQueue queue;
-        private final boolean expires;
-        private final Consumer<@Nullable Fault> stored;
-
-        Outcome(AmqpQueue queue, boolean expires, Consumer<@Nullable Fault> stored) {
-            this.queue = queue;
-            this.expires = expires;
-            this.stored = stored;
-        }
-
-        @Override
-        public void accept(@Nullable Fault fault) {
-            if (expires && !queue.entry().settings().limits().areSet()) {
-                expiring.put(queue.topic().id(), queue);
-            }
-            // A deleted queue has dropped its messages.
-            stored.accept(fault == null || ways.exists(queue) ? fault : null);
-        }
+                        id -> new BatchSender(
+                                new QueueTopic(topic), ways.retry(topic), batchMemory, loops.next(), clock, nanos));
     }
 
     /** Whether a message was not stored because a queue is full, and refuses further messages. */
@@ -157,7 +143,7 @@ public final class Publisher {
 
         /** The leader may learn of a new queue, and create its partition, a moment later than this broker. */
         @Override
-        public boolean isPassing(Fault fault) {
+        public boolean isRetryable(Fault fault) {
             boolean isNew = fault.code() == ErrorCode.UNKNOWN_TOPIC || fault.code() == ErrorCode.UNKNOWN_PARTITION;
             return fault.code().retry() != ErrorCode.Retry.NEVER
                     || (isNew && core.partitions().image().topic(topic.id()) != null);

@@ -4,7 +4,11 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches.StartPoint;
-import io.millrace.broker.forward.RemoteQueues;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.frontend.FrontEndContext;
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.Retry;
+import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Numbers;
@@ -24,28 +28,45 @@ import io.millrace.replication.state.NewBatch;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Reaches the leader of a queue, which is this broker or another one. Thread safe.
- *
- * @param others null: the broker is standalone
- * @param calls runs calls that block
- */
-public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor calls, LongSupplier nanos) {
+/** Runs operations at the leader of a queue, which is this broker or another one. Thread safe. */
+public final class QueueRouter {
     private static final Logger LOG = LoggerFactory.getLogger(QueueRouter.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration PAUSE = Duration.ofMillis(50);
+
+    private final Core core;
+    private final LeaderClient leaders;
+    private final Executor calls;
+    private final LongSupplier nanos;
+
+    /** Null: the broker is standalone. */
+    private final @Nullable RemoteQueues others;
+
+    public QueueRouter(Core core, FrontEndContext context) {
+        Forwarding forwarding = context.forwarding();
+        this.core = core;
+        this.leaders = context.leaders();
+        this.calls = context.calls();
+        this.nanos = context.nanos();
+        this.others = forwarding == null ? null : new RemoteQueues(forwarding, core.partitions(), core.logins());
+    }
+
+    /** Returns the backoff of a new operation on the topic of a queue. */
+    Retry retry(Topic topic) {
+        return leaders.retry(Partitions.shardOf(topic, 0));
+    }
 
     private int leader(Topic topic) {
-        return others == null ? RemoteQueues.HERE : others.leader(topic);
+        return others == null ? Forwarding.HERE : others.leader(topic);
     }
 
     /** Returns the caller for the core. The listener has checked the client's rights. */
@@ -55,7 +76,7 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
 
     /** Whether this broker leads a queue, or no leader is known. */
     boolean isLedHere(AmqpQueue queue) {
-        return leader(queue.topic()) == RemoteQueues.HERE;
+        return leader(queue.topic()) == Forwarding.HERE;
     }
 
     /** Whether this broker leads a queue and knows that. */
@@ -66,7 +87,7 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
     /** Appends a batch. The future fails with a {@link io.millrace.error.FaultException}. */
     CompletableFuture<?> append(Topic topic, ByteBuffer batch, long deadlineNanos) {
         int leader = leader(topic);
-        return others == null || leader == RemoteQueues.HERE
+        return leader == Forwarding.HERE
                 ? core.appends()
                         .append(
                                 caller(topic.namespace()),
@@ -76,7 +97,7 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
                                 batch,
                                 NewBatch.ANY_END,
                                 deadlineNanos)
-                : others.append(leader, topic, batch, deadlineNanos);
+                : others().append(leader, topic, batch, deadlineNanos);
     }
 
     /**
@@ -110,6 +131,11 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
             }
 
             @Override
+            public Retry retry() {
+                return QueueRouter.this.retry(queue.topic());
+            }
+
+            @Override
             public boolean exists() {
                 return QueueRouter.this.exists(queue);
             }
@@ -117,10 +143,9 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
             @Override
             public QueueDispatch.Session join(int leader, UUID worker, WorkerListener line) {
                 if (!exists()) { // another queue may have its name by now
-                    throw Fault.of(ErrorCode.UNKNOWN_QUEUE, queue.entry().resource(), "The queue was deleted.")
-                            .asException();
+                    throw deleted(queue);
                 }
-                return others == null || leader == RemoteQueues.HERE
+                return leader == Forwarding.HERE
                         ? core.queues()
                                 .dispatch()
                                 .join(
@@ -129,7 +154,7 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
                                         worker,
                                         WorkerOptions.polling(isPolling),
                                         line)
-                        : others.join(leader, queue.qualifiedName(), worker, isPolling, line);
+                        : others().join(leader, queue.qualifiedName(), worker, isPolling, line);
             }
         };
     }
@@ -165,19 +190,21 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
 
     /** Returns the state of a queue at its leader. Blocks. */
     RemoteQueues.Status status(AmqpQueue queue) {
-        return atLeader(queue, (leader, deadline) -> {
-            RemoteQueues.Status status = others == null || leader == RemoteQueues.HERE
-                    ? statusHere(queue)
-                    : others.status(leader, queue.qualifiedName(), deadline);
-            if (status.reason() == QueueReason.LED_ELSEWHERE) {
-                throw Fault.of(
-                                ErrorCode.SHARD_UNAVAILABLE,
-                                queue.entry().resource(),
-                                "The queue has no leader at the moment. Try again.")
-                        .asException();
-            }
-            return status;
-        });
+        return atLeader(
+                queue,
+                deadline -> requireLed(queue, statusHere(queue)),
+                (broker, deadline) -> requireLed(queue, others().status(broker, queue.qualifiedName(), deadline)));
+    }
+
+    private static RemoteQueues.Status requireLed(AmqpQueue queue, RemoteQueues.Status status) {
+        if (status.reason() == QueueReason.LED_ELSEWHERE) {
+            throw Fault.of(
+                            ErrorCode.SHARD_UNAVAILABLE,
+                            queue.entry().resource(),
+                            "The queue currently has no leader. Retry the request.")
+                    .asException();
+        }
+        return status;
     }
 
     private RemoteQueues.Status statusHere(AmqpQueue queue) {
@@ -199,7 +226,7 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
 
     /** Returns why a queue delivers nothing at the moment. The future fails if the queue is being deleted. */
     CompletableFuture<QueueReason> reason(AmqpQueue queue) {
-        if (leader(queue.topic()) != RemoteQueues.HERE) {
+        if (leader(queue.topic()) != Forwarding.HERE) {
             return CompletableFuture.completedFuture(queue)
                     .thenApplyAsync(any -> status(queue).reason(), calls);
         }
@@ -219,16 +246,15 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
     long purge(AmqpQueue queue) {
         return atLeader(
                 queue,
-                (leader, deadline) -> others == null || leader == RemoteQueues.HERE
-                        ? new QueueHistory(core.queues().admin())
-                                .purge(
-                                        caller(queue.topic().namespace()),
-                                        queue.name(),
-                                        -1,
-                                        new StartPoint.AtEnd(),
-                                        false,
-                                        deadline)
-                        : others.purge(leader, queue.qualifiedName(), deadline));
+                deadline -> new QueueHistory(core.queues().admin())
+                        .purge(
+                                caller(queue.topic().namespace()),
+                                queue.name(),
+                                -1,
+                                new StartPoint.AtEnd(),
+                                false,
+                                deadline),
+                (broker, deadline) -> others().purge(broker, queue.qualifiedName(), deadline));
     }
 
     boolean exists(AmqpQueue queue) {
@@ -237,26 +263,36 @@ public record QueueRouter(Core core, @Nullable RemoteQueues others, Executor cal
         return entry != null && entry.state() == QueueEntry.State.LIVE;
     }
 
-    private interface LeaderCall<T> {
-        /** @param leader another broker, or {@link RemoteQueues#HERE} */
-        T at(int leader, long deadlineNanos);
+    /** Retries a call while the leader changes, or has not created the queue or its partition yet. Blocks. */
+    private <T> T atLeader(AmqpQueue queue, LongFunction<T> local, LeaderClient.RemoteAttempt<T> remote) {
+        long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
+        RetryPolicy policy = RetryPolicy.of(fault -> isTransient(fault.code()) && exists(queue), deadline);
+        try {
+            return leaders.call(Partitions.shardOf(queue.topic(), 0), policy, () -> local.apply(deadline), remote);
+        } catch (FaultException e) {
+            throw exists(queue) ? e : deleted(queue);
+        }
     }
 
-    /** Repeats a call while the leader has no queue or partition yet, or is being replaced. Blocks. */
-    private <T> T atLeader(AmqpQueue queue, LeaderCall<T> call) {
-        long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
-        while (true) {
-            try {
-                return call.at(leader(queue.topic()), deadline);
-            } catch (FaultException e) {
-                boolean isPassing = e.fault().code().retry() != ErrorCode.Retry.NEVER
-                        || e.fault().code() == ErrorCode.UNKNOWN_QUEUE
-                        || e.fault().code() == ErrorCode.UNKNOWN_PARTITION;
-                if (!isPassing || !exists(queue) || deadline - nanos.getAsLong() < 0) {
-                    throw e;
-                }
-                LockSupport.parkNanos(PAUSE.toNanos());
-            }
+    private static boolean isTransient(ErrorCode code) {
+        return code.retry() != ErrorCode.Retry.NEVER
+                || code == ErrorCode.UNKNOWN_QUEUE
+                || code == ErrorCode.UNKNOWN_PARTITION;
+    }
+
+    private static FaultException deleted(AmqpQueue queue) {
+        return Fault.of(ErrorCode.UNKNOWN_QUEUE, queue.entry().resource(), "The queue was deleted.")
+                .asException();
+    }
+
+    /** Ends all calls to other brokers. */
+    public void close() {
+        if (others != null) {
+            others.close();
         }
+    }
+
+    private RemoteQueues others() {
+        return Objects.requireNonNull(others, "a standalone broker leads all queues");
     }
 }

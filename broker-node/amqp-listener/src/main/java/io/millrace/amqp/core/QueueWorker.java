@@ -1,5 +1,6 @@
 package io.millrace.amqp.core;
 
+import io.millrace.broker.leader.Retry;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Reservation;
@@ -30,13 +31,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QueueWorker {
     private static final int MAX_SETTLEMENTS = 1_000;
-    private static final int MAX_TRIES = 600;
-    private static final int PAUSE_MILLIS = 100;
+
+    /** The delays between this number of attempts add up to about a minute. */
+    private static final int MAX_ATTEMPTS = 200;
 
     /** How long a worker that leaves waits for the leader to confirm that no delivery is on its way. */
     private static final int DRAIN_SECONDS = 5;
 
     private final AmqpQueue queue;
+    private final WorkerSessionProxy.Way way;
     private final EventLoop loop;
     private final Client client;
     private final WorkerSessionProxy session;
@@ -114,6 +117,7 @@ public final class QueueWorker {
             Supplier<CompletableFuture<?>> onLeft) {
         this.onLeft = onLeft;
         this.queue = queue;
+        this.way = way;
         this.loop = loop;
         this.client = client;
         this.session = new WorkerSessionProxy(way, loop, new Receiver());
@@ -248,8 +252,8 @@ public final class QueueWorker {
         unanswered++;
         session.settle(
                 wanted,
-                () -> loop.execute(() -> secured.accept(Integer.MAX_VALUE)),
-                results -> loop.execute(() -> answered(wanted, results, secured, 1)));
+                () -> session.execute(() -> secured.accept(Integer.MAX_VALUE)),
+                results -> session.execute(() -> answered(wanted, results, secured, null)));
     }
 
     /** Reports each ack of a request as secured once. */
@@ -316,7 +320,7 @@ public final class QueueWorker {
         void send() {
             for (int from = 0; from < messages.size(); from += MAX_SETTLEMENTS) {
                 List<Held> some = messages.subList(from, Math.min(messages.size(), from + MAX_SETTLEMENTS));
-                session.settle(each(some, Kind.EXTEND), results -> loop.execute(() -> answered(some, results)));
+                session.settle(each(some, Kind.EXTEND), results -> session.execute(() -> answered(some, results)));
             }
         }
 
@@ -370,23 +374,25 @@ public final class QueueWorker {
 
     private void settle(List<Settling> wanted, IntConsumer done) {
         for (int from = 0; from < wanted.size(); from += MAX_SETTLEMENTS) {
-            settle(wanted.subList(from, Math.min(wanted.size(), from + MAX_SETTLEMENTS)), done, 1);
+            settle(wanted.subList(from, Math.min(wanted.size(), from + MAX_SETTLEMENTS)), done, null);
         }
     }
 
-    private void settle(List<Settling> wanted, IntConsumer done, int tries) {
+    /** @param earlier the backoff after earlier attempts; null: this is the first one */
+    private void settle(List<Settling> wanted, IntConsumer done, @Nullable Retry earlier) {
         unanswered++;
-        session.settle(wanted, results -> loop.execute(() -> answered(wanted, results, done, tries)));
+        session.settle(wanted, results -> session.execute(() -> answered(wanted, results, done, earlier)));
     }
 
-    private void answered(List<Settling> wanted, List<Settled> results, IntConsumer done, int tries) {
+    private void answered(List<Settling> wanted, List<Settled> results, IntConsumer done, @Nullable Retry earlier) {
+        boolean mayRetry = earlier == null || earlier.count() + 1 < MAX_ATTEMPTS;
         List<Settling> again = new ArrayList<>();
         List<Settling> split = new ArrayList<>();
         int count = 0;
         for (int i = 0; i < wanted.size(); i++) {
             Settling one = wanted.get(i);
             Fault fault = results.get(i).fault();
-            if (fault != null && fault.code().retry() != ErrorCode.Retry.NEVER && tries < MAX_TRIES) {
+            if (fault != null && fault.code().retry() != ErrorCode.Retry.NEVER && mayRetry) {
                 again.add(one);
             } else if (fault != null && one.isRun()) {
                 // One lease of the range has ended: the others are still valid.
@@ -408,13 +414,11 @@ public final class QueueWorker {
         settle(split, done);
         if (!again.isEmpty()) {
             unanswered++;
-            var unused = loop.schedule(
-                    () -> {
-                        unanswered--;
-                        settle(again, done, tries + 1);
-                    },
-                    PAUSE_MILLIS,
-                    TimeUnit.MILLISECONDS);
+            Retry retry = earlier == null ? way.retry() : earlier;
+            retry.schedule(loop, () -> {
+                unanswered--;
+                settle(again, done, retry);
+            });
         }
         unanswered--;
         sendAcks();

@@ -1,5 +1,6 @@
 package io.millrace.amqp.core;
 
+import io.millrace.broker.leader.Retry;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
@@ -14,7 +15,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * either order, so the session reacts to both. Used on the connection's event loop.
  */
 final class WorkerSessionProxy {
-    private static final int PAUSE_MILLIS = 100;
 
     private final UUID id = UUID.randomUUID();
     private final Way way;
+    private final Retry retry;
     private final EventLoop loop;
     private final Receiver receiver;
     private final Runnable onLeaders = this::leadersChanged;
@@ -55,6 +55,9 @@ final class WorkerSessionProxy {
 
         void unlisten(Runnable listener);
 
+        /** Returns the backoff of a new operation on the queue. */
+        Retry retry();
+
         /** Whether the queue exists. The leader may learn of a new queue a moment later than this broker. */
         boolean exists();
 
@@ -78,6 +81,7 @@ final class WorkerSessionProxy {
     /** Joins the queue. @throws FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY */
     WorkerSessionProxy(Way way, EventLoop loop, Receiver receiver) {
         this.way = way;
+        this.retry = way.retry();
         this.loop = loop;
         this.receiver = receiver;
         join();
@@ -86,8 +90,13 @@ final class WorkerSessionProxy {
     }
 
     private void leadersChanged() {
+        execute(this::followLeader);
+    }
+
+    /** Passes a task from another thread to the event loop. */
+    void execute(Runnable task) {
         try {
-            loop.execute(this::followLeader);
+            loop.execute(task);
         } catch (RejectedExecutionException e) {
             way.unlisten(onLeaders); // the broker stops
         }
@@ -135,7 +144,7 @@ final class WorkerSessionProxy {
             end();
             receiver.ended();
         } else {
-            var unused = loop.schedule(this::joinAgain, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            retry.schedule(loop, this::joinAgain);
         }
     }
 
@@ -151,7 +160,7 @@ final class WorkerSessionProxy {
     /** Passes what comes on other threads to the event loop. Only the newest one decides about the session. */
     private final class Line implements WorkerListener {
         private void run(Runnable task) {
-            loop.execute(() -> {
+            execute(() -> {
                 if (line == this && !isOver) {
                     task.run();
                 }
@@ -165,7 +174,8 @@ final class WorkerSessionProxy {
 
         @Override
         public void deliver(long asOfPing, List<Delivery> deliveries) {
-            loop.execute(() -> {
+            execute(() -> {
+                retry.reset();
                 messages -= deliveries.size();
                 for (Delivery delivery : deliveries) {
                     bytes -= Delivery.sizeOf(delivery.record());

@@ -33,8 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The messages that a client publishes on a channel. An incomplete message is charged to the connection's {@link Inbox}.
- * A complete one is routed, and moves to the heap when it has memory for all its queues. The path of a message avoids
- * capturing lambdas: without the optimising compiler, each one is allocated by a native call.
+ * A complete one is routed, and moves to the heap when it has memory for all its queues.
  */
 final class Publishes {
     /** The id of basic.publish, for replies that come after the method. */
@@ -57,7 +56,7 @@ final class Publishes {
     private final AmqpExchanges exchanges;
     private final RouteCache routes;
     private final ContentAssembly assembly;
-    private final Consumer<@Nullable Fault> withoutConfirm = this::storedWithoutConfirm;
+
     private @Nullable ConfirmSender confirms;
 
     /** The messages that wait for a commit; null: the channel has no transactions. */
@@ -282,7 +281,7 @@ final class Publishes {
     }
 
     private void send(Routed message) {
-        send(message, confirms == null ? withoutConfirm : confirms.next());
+        send(message, confirms == null ? this::storedWithoutConfirm : confirms.next());
     }
 
     /**
@@ -302,6 +301,7 @@ final class Publishes {
         outstanding.add(1);
         inFlight++;
         connection.tellIfBlocked();
+        Grant grant = message.grant(); // the callback must not retain the body
         services.publisher()
                 .publish(
                         route.queues(),
@@ -311,35 +311,14 @@ final class Publishes {
                                 route.properties(),
                                 message.body()),
                         route.read(),
-                        new InFlight(message.grant(), stored));
-    }
-
-    /** A message whose queues have not answered yet. Their answer arrives on any thread. */
-    private final class InFlight implements Consumer<@Nullable Fault>, Runnable {
-        private final @Nullable Grant grant;
-        private final Consumer<@Nullable Fault> stored;
-        private @Nullable Fault fault;
-
-        InFlight(@Nullable Grant grant, Consumer<@Nullable Fault> stored) {
-            this.grant = grant;
-            this.stored = stored;
-        }
-
-        @Override
-        public void accept(@Nullable Fault answer) {
-            fault = answer;
-            connection.loop().execute(this);
-        }
-
-        @Override
-        public void run() {
-            inFlight--;
-            if (grant != null) {
-                grant.close();
-            }
-            stored.accept(fault);
-            outstanding.done(1);
-        }
+                        fault -> connection.loop().execute(() -> {
+                            inFlight--;
+                            if (grant != null) {
+                                grant.close();
+                            }
+                            stored.accept(fault);
+                            outstanding.done(1);
+                        }));
     }
 
     /** Sends the messages of the transaction. The future fails if one of them was not stored. */

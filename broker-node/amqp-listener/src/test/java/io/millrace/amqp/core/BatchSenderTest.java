@@ -8,6 +8,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
@@ -33,8 +34,13 @@ final class BatchSenderTest {
     private final EmbeddedChannel socket = new EmbeddedChannel();
     private final Partition partition = new Partition();
     private final Admission memory = new Admission(2 << 20, 0, Duration.ZERO);
-    private final BatchSender sender =
-            new BatchSender(partition, memory, socket.eventLoop(), InstantSource.system(), () -> partition.nanos);
+    private final BatchSender sender = new BatchSender(
+            partition,
+            LeaderClient.standalone(System::nanoTime).retry(1),
+            memory,
+            socket.eventLoop(),
+            InstantSource.system(),
+            () -> partition.nanos);
     private final List<Integer> confirmed = new ArrayList<>();
     private final List<Integer> failed = new ArrayList<>();
 
@@ -92,7 +98,7 @@ final class BatchSenderTest {
         }
 
         @Override
-        public boolean isPassing(Fault fault) {
+        public boolean isRetryable(Fault fault) {
             return fault.code().retry() != ErrorCode.Retry.NEVER;
         }
 

@@ -2,6 +2,8 @@ package io.millrace.amqp.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -83,6 +85,11 @@ final class QueueWorkerTest {
 
         @Override
         public void unlisten(Runnable listener) {}
+
+        @Override
+        public Retry retry() {
+            return LeaderClient.standalone(System::nanoTime).retry(1);
+        }
 
         @Override
         public boolean exists() {

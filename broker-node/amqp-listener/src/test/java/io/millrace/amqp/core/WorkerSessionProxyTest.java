@@ -2,6 +2,8 @@ package io.millrace.amqp.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.Retry;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
@@ -55,6 +57,11 @@ final class WorkerSessionProxyTest {
         @Override
         public void unlisten(Runnable listener) {
             listeners.remove(listener);
+        }
+
+        @Override
+        public Retry retry() {
+            return LeaderClient.standalone(System::nanoTime).retry(1);
         }
 
         @Override

@@ -1,20 +1,26 @@
 package io.millrace.broker.clean;
 
+import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.routing.ErasedPart;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.EraseStepRequest;
+import io.millrace.internal.v1.EraseStepResponse;
+import io.millrace.internal.v1.ErasedToRequest;
+import io.millrace.internal.v1.ErasedToResponse;
+import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.replication.state.CommandResult;
-import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -42,13 +48,10 @@ import java.util.function.Supplier;
  * All steps can be repeated, also by another broker. Thread safe; a call blocks its thread until it ends.
  */
 public record Erasures(
-        Supplier<ClusterImage> image,
-        ShardCommands commands,
-        OwnErasures own,
-        Replicas replicas,
-        InstantSource wallClock,
-        LongSupplier nanos) {
+        Supplier<ClusterImage> image, ShardCommands commands, InstantSource wallClock, LongSupplier nanos) {
+
     private static final Duration CALL = Duration.ofSeconds(30);
+    private static final Duration PROGRESS_CALL = Duration.ofSeconds(5);
 
     /** Time between two rounds. Each round writes an entry, which lets the logs be purged, and queries the replicas. */
     private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
@@ -65,13 +68,6 @@ public record Erasures(
     private static final int FILLING = 100;
 
     private static final int REFILL_AFTER_ROUNDS = 40;
-
-    /** Queries any broker. */
-    @FunctionalInterface
-    public interface Replicas {
-        /** As {@link OwnErasures#erasedTo}. */
-        long erasedTo(int broker, int shard);
-    }
 
     /** Is notified of the progress. */
     public interface Listener {
@@ -103,7 +99,7 @@ public record Erasures(
      * Erases the records and waits for the replicas.
      *
      * @param numbers of the partitions to search
-     * @throws FaultException as {@link OwnErasures#step}; CANCELLED
+     * @throws FaultException as a step of {@link OwnErasures}; CANCELLED
      */
     public Receipt run(Caller caller, Topic topic, List<Integer> numbers, Target target, Listener listener) {
         // The audit log does not get the key: it would keep what is erased.
@@ -131,27 +127,30 @@ public record Erasures(
     private Erased erase(
             Topic topic, int number, Target target, int done, int partitions, long before, Listener listener) {
         int shard = Partitions.shardOf(topic, number);
-        PartitionId id = new PartitionId(topic.id(), number);
+        EraseStepRequest.Builder request = EraseStepRequest.newBuilder()
+                .setShard(shard)
+                .setTopicId(IdBytes.of(topic.id()))
+                .setNumber(number)
+                .setOffset(target.offset());
+        if (target.key() != null) {
+            request.setHasKey(true).setKey(ByteString.copyFrom(target.key()));
+        }
+        LeaderClient leaders = commands.leaders();
         long next = 0;
         long end = -1;
         long records = 0;
         long bytes = 0;
         while (end < 0 || next < end) {
             checkNotCancelled(topic, listener);
-            long from = next;
-            long to = end;
-            ErasedPart part = commands.erase(
+            EraseStepResponse part = leaders.call(
                     shard,
-                    id,
-                    target,
-                    from,
-                    to,
-                    nanos.getAsLong() + CALL.toNanos(),
-                    () -> own.step(shard, id, target, from, to));
-            next = part.next();
-            end = part.end();
-            records += part.records();
-            bytes += part.bytes();
+                    leaders.failover(nanos.getAsLong() + CALL.toNanos()),
+                    PeerServiceGrpc.getEraseStepMethod(),
+                    request.setFrom(next).setEnd(end).build());
+            next = part.getNext();
+            end = part.getEnd();
+            records += part.getRecords();
+            bytes += part.getBytes();
             listener.progress(new Progress(done, partitions, before + records, 0, 0));
         }
         return new Erased(number, end, records, bytes);
@@ -278,8 +277,15 @@ public record Erasures(
 
         private Replica query(Seat seat) {
             try {
-                boolean isClean = replicas.erasedTo(seat.broker(), seat.shard())
-                        >= orders.getOrDefault(seat.shard(), Long.MAX_VALUE);
+                ErasedToResponse erased = commands.leaders()
+                        .callBroker(
+                                seat.broker(),
+                                PeerServiceGrpc.getErasedToMethod(),
+                                ErasedToRequest.newBuilder()
+                                        .setShard(seat.shard())
+                                        .build(),
+                                nanos.getAsLong() + PROGRESS_CALL.toNanos());
+                boolean isClean = erased.getRaftIndex() >= orders.getOrDefault(seat.shard(), Long.MAX_VALUE);
                 return new Replica(seat.broker(), seat.shard(), isClean ? wallClock.millis() : 0, "");
             } catch (FaultException e) {
                 return new Replica(

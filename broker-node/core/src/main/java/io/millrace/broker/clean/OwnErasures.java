@@ -2,10 +2,15 @@ package io.millrace.broker.clean;
 
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.RatePace;
-import io.millrace.broker.metadata.routing.ErasedPart;
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.internal.v1.EraseStepRequest;
+import io.millrace.internal.v1.EraseStepResponse;
+import io.millrace.internal.v1.ErasedToResponse;
+import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.clean.Erasure.Step;
@@ -28,16 +33,29 @@ public record OwnErasures(OpenShards shards, LongSupplier nanos) {
     private static final Duration PROOF = Duration.ofSeconds(10);
     private static final long BYTES_PER_SECOND = 128L << 20;
 
+    /** Registers the handlers of the calls that {@link Erasures} makes. */
+    public void register(LeaderClient leaders) {
+        leaders.handlers().register(PeerServiceGrpc.getEraseStepMethod(), (request, deadline) -> step(request));
+        leaders.handlers()
+                .register(
+                        PeerServiceGrpc.getErasedToMethod(),
+                        (request, deadline) -> ErasedToResponse.newBuilder()
+                                .setRaftIndex(erasedTo(request.getShard()))
+                                .build());
+    }
+
     /**
      * Runs one step. Faults: those of {@link io.millrace.replication.shard.StoredBatches}; CORRUPT; OFFSET_OUT_OF_RANGE where
      * there is no such record yet.
-     *
-     * @param end -1: the log end
      */
-    public ErasedPart step(int shardId, PartitionId id, Target target, long from, long end) {
-        Shard shard = shards.required(shardId);
+    private EraseStepResponse step(EraseStepRequest request) {
+        PartitionId id = new PartitionId(IdBytes.requested(request.getTopicId()), request.getNumber());
+        Target target =
+                request.getHasKey() ? Target.key(request.getKey().toByteArray()) : Target.offset(request.getOffset());
+        long end = request.getEnd(); // -1: the log end
+        Shard shard = shards.required(request.getShard());
         if (end < 0) {
-            proveThatItLeads(shard);
+            confirmLeadership(shard);
         }
         PartitionStatus status = shard.partition(id);
         if (status == null) {
@@ -54,19 +72,24 @@ public record OwnErasures(OpenShards shards, LongSupplier nanos) {
                     .asException();
         }
         long last = end >= 0 ? end : target.key() == null ? target.offset() + 1 : status.logEnd();
-        long first = Math.max(from, target.key() == null ? target.offset() : 0);
+        long first = Math.max(request.getFrom(), target.key() == null ? target.offset() : 0);
         long until = nanos.getAsLong() + STEP.toNanos();
         RatePace rate = new RatePace(BYTES_PER_SECOND, nanos);
         Pace pace = bytes -> nanos.getAsLong() - until < 0 && rate.take(bytes);
         Step step = Erasure.step(shard.batches(), id, target, first, last, pace);
-        return new ErasedPart(step.next(), last, step.records(), step.bytes());
+        return EraseStepResponse.newBuilder()
+                .setNext(step.next())
+                .setEnd(last)
+                .setRecords(step.records())
+                .setBytes(step.bytes())
+                .build();
     }
 
     /**
      * Commits an entry, which proves that this broker still leads the shard. A former leader that does not know that it
      * was replaced would lack the last records, and report that there are none to erase.
      */
-    private void proveThatItLeads(Shard shard) {
+    private void confirmLeadership(Shard shard) {
         long deadline = nanos.getAsLong() + PROOF.toNanos();
         Waiting.await(shard.execute(new ShardCommand.FillLog(0), deadline), "shard/" + shard.id(), deadline, nanos);
     }
@@ -75,7 +98,7 @@ public record OwnErasures(OpenShards shards, LongSupplier nanos) {
      * Returns the last erasure order that the replica here has completed; -1: none since the start. It is also -1 while
      * there are checkpoints for other brokers, which may contain bytes that the replica's own files do not.
      */
-    public long erasedTo(int shardId) {
+    private long erasedTo(int shardId) {
         long erased = shards.required(shardId).files().erasedTo();
         return shards.checkpoints(shardId).isEmpty() ? erased : -1;
     }

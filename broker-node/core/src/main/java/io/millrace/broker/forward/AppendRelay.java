@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AppendRelay {
     private final @Nullable Origin origin = Origin.current();
-    private final Leaders leaders;
+    private final Forwarding forwarding;
     private final Outcomes outcomes;
     private final Traffic traffic;
     private final Runnable onReady;
@@ -38,17 +38,17 @@ public final class AppendRelay {
     private final Object lock = new Object();
 
     @GuardedBy("lock")
-    private final Map<Integer, Way> ways = new HashMap<>();
+    private final Map<Integer, LeaderStream> streams = new HashMap<>();
 
     @GuardedBy("lock")
     private boolean isEnded;
 
     private record Sent(int parts, CompletableFuture<List<ProduceResult>> answered) {}
 
-    AppendRelay(Leaders leaders, Outcomes outcomes, Traffic traffic, Runnable onReady, LongSupplier nanos) {
-        this.leaders = leaders;
-        this.outcomes = outcomes;
-        this.traffic = traffic;
+    AppendRelay(Forwarding forwarding, Runnable onReady, LongSupplier nanos) {
+        this.forwarding = forwarding;
+        this.outcomes = forwarding.outcomes();
+        this.traffic = forwarding.traffic();
         this.onReady = onReady;
         this.nanos = nanos;
     }
@@ -64,42 +64,42 @@ public final class AppendRelay {
                 .addAllParts(parts);
         Sent sent = new Sent(parts.size(), new CompletableFuture<>());
         try {
-            way(broker).send(request, sent);
+            stream(broker).send(request, sent);
         } catch (FaultException e) {
             sent.answered().complete(failed(sent, outcomes.of(e.fault())));
         }
         return sent.answered();
     }
 
-    private Way way(int broker) {
-        Way way;
+    private LeaderStream stream(int broker) {
+        LeaderStream stream;
         synchronized (lock) {
-            Way open = ways.get(broker);
+            LeaderStream open = streams.get(broker);
             if (open != null) {
                 return open;
             }
-            way = new Way(broker);
-            ways.put(broker, way);
+            stream = new LeaderStream(broker);
+            streams.put(broker, stream);
         }
-        way.begin();
-        return way;
+        stream.begin();
+        return stream;
     }
 
     /** Whether all leaders in use accept more requests. */
     public boolean isReady() {
         synchronized (lock) {
-            return ways.values().stream().allMatch(Way::isReady);
+            return streams.values().stream().allMatch(LeaderStream::isReady);
         }
     }
 
     /** Ends the streams, since no caller waits for answers any more. */
     public void end() {
-        List<Way> open;
+        List<LeaderStream> open;
         synchronized (lock) {
             isEnded = true;
-            open = List.copyOf(ways.values());
+            open = List.copyOf(streams.values());
         }
-        open.forEach(Way::end);
+        open.forEach(LeaderStream::end);
     }
 
     private static List<ProduceResult> failed(Sent sent, ErrorDetail error) {
@@ -117,9 +117,9 @@ public final class AppendRelay {
     }
 
     /** The stream to one leader. */
-    private final class Way extends ClientCall.Listener<ProduceResponse> {
+    private final class LeaderStream extends ClientCall.Listener<ProduceResponse> {
         private final int broker;
-        private final SendTracker departure = new SendTracker();
+        private final SendTracker sendTracker = new SendTracker();
         private final ClientCall<ProduceRequest, ProduceResponse> call;
         private final Object sending = new Object();
         private volatile boolean isBegun;
@@ -133,12 +133,12 @@ public final class AppendRelay {
         @GuardedBy("sending")
         private boolean isClosed;
 
-        private Way(int broker) {
+        private LeaderStream(int broker) {
             this.broker = broker;
-            this.call = leaders.stream(
+            this.call = forwarding.newStream(
                     broker,
                     ProduceServiceGrpc.getProduceMethod(),
-                    departure.watched(Origin.with(origin, CallOptions.DEFAULT)));
+                    sendTracker.watched(Origin.with(origin, CallOptions.DEFAULT)));
         }
 
         /** Starts the call without holding a lock, since a call that fails at once reports that in here. */
@@ -162,7 +162,7 @@ public final class AppendRelay {
                 if (!isLate) {
                     ProduceRequest request = parts.setRequestId(++lastId).build();
                     unanswered.put(lastId, sent);
-                    traffic.passedOn(request);
+                    traffic.requestSent(request);
                     call.sendMessage(request);
                 }
             }
@@ -177,7 +177,7 @@ public final class AppendRelay {
             synchronized (sending) {
                 sent = unanswered.remove(response.getRequestId());
             }
-            traffic.passedBack(response);
+            traffic.responseReceived(response);
             call.request(1);
             if (sent != null) {
                 sent.answered()
@@ -204,7 +204,7 @@ public final class AppendRelay {
                 left = List.copyOf(unanswered.values());
                 unanswered.clear();
             }
-            ErrorDetail error = outcomes.failed(broker, status, trailers, departure.isPossible());
+            ErrorDetail error = outcomes.failed(broker, status, trailers, sendTracker.isPossible());
             for (Sent sent : left) {
                 traffic.failed();
                 sent.answered().complete(failed(sent, error));
@@ -235,9 +235,9 @@ public final class AppendRelay {
         }
     }
 
-    private void forget(Way way) {
+    private void forget(LeaderStream stream) {
         synchronized (lock) {
-            ways.remove(way.broker, way);
+            streams.remove(stream.broker, stream);
         }
     }
 }

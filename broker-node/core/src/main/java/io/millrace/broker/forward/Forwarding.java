@@ -1,36 +1,161 @@
 package io.millrace.broker.forward;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.millrace.broker.cluster.Address;
+import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.cluster.SilentBrokers;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.net.WriteBuffers;
+import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.broker.tls.PeerTls;
+import io.millrace.error.FaultCodec;
+import io.millrace.error.FaultException;
 import io.millrace.v1.FetchRequest;
+import io.millrace.v1.GroupServiceGrpc;
+import io.millrace.v1.JoinRequest;
+import io.millrace.v1.JoinResponse;
 import io.millrace.v1.ProducePart;
+import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.WorkRequest;
+import io.millrace.v1.WorkResponse;
+import io.netty.channel.ChannelOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards requests of clients that can reach only this broker. This is the entry point of the package. Thread safe.
+ * Forwards the requests of clients that can reach only this broker to the client ports of the leaders. A request is sent
+ * once; the client decides whether to retry it. Forwarded calls are not marked for forwarding, so a broker with stale
+ * metadata answers NOT_LEADER, and no request is forwarded twice. All listeners of a broker share one instance.
+ *
+ * <p>Thread safe. The callbacks of calls run on network threads, and must not block.
  */
 public final class Forwarding implements AutoCloseable {
+    /** This broker, which answers the request or returns the fault. */
+    public static final int HERE = -1;
+
+    /** Maximum number of bytes of one call that the network may deliver before they are requested. */
+    private static final int WINDOW_BYTES = 256 << 10;
+
+    private static final int MESSAGE_OVERHEAD_BYTES = 1 << 20;
+
     private final int self;
-    private final Leaders leaders;
+    private final Partitions partitions;
+    private final ChannelPool channels;
+    private final int maxStreams;
+
+    /** The context of all calls: they do not end with the call that the current thread serves. */
+    private final Context calls;
+
     private final Outcomes outcomes;
     private final Traffic traffic = new Traffic();
     private final LongSupplier nanos;
 
-    public Forwarding(int self, Leaders leaders, LongSupplier nanos) {
+    public Forwarding(
+            int self,
+            Partitions partitions,
+            BrokerConfig.Limits limits,
+            PeerTls tls,
+            SilentBrokers silentBrokers,
+            LongSupplier nanos) {
+        // Half of the calls that a broker accepts on a connection are left for unary calls.
+        this(
+                self,
+                partitions,
+                channels(partitions, limits, tls),
+                Math.max(1, limits.maxCallsPerConnection() / 2),
+                Context.ROOT,
+                nanos);
+        silentBrokers.listen(channels::disconnect);
+    }
+
+    Forwarding(
+            int self, Partitions partitions, ChannelPool channels, int maxStreams, Context calls, LongSupplier nanos) {
         this.self = self;
-        this.leaders = leaders;
+        this.partitions = partitions;
+        this.channels = channels;
+        this.maxStreams = maxStreams;
+        this.calls = calls;
         this.outcomes = new Outcomes(self);
         this.nanos = nanos;
+    }
+
+    private static ChannelPool channels(Partitions partitions, BrokerConfig.Limits limits, PeerTls tls) {
+        int maxMessageBytes = Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()) + MESSAGE_OVERHEAD_BYTES;
+        return new ChannelPool(
+                broker -> address(partitions, broker),
+                tls,
+                channel -> channel.directExecutor()
+                        .disableRetry()
+                        .flowControlWindow(WINDOW_BYTES)
+                        .maxInboundMessageSize(maxMessageBytes)
+                        .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WriteBuffers.BULK));
+    }
+
+    private static @Nullable Address address(Partitions partitions, int broker) {
+        BrokerEntry.Listener listener = listener(partitions, broker);
+        return listener == null ? null : new Address(listener.host(), listener.port());
+    }
+
+    private static BrokerEntry.@Nullable Listener listener(Partitions partitions, int broker) {
+        BrokerEntry entry = partitions.image().brokers().get(broker);
+        return entry == null ? null : entry.client();
+    }
+
+    /** Returns a view with the same connections and its own {@link #traffic}. Closing it cancels only its own calls. */
+    public Forwarding view() {
+        return new Forwarding(self, partitions, channels, maxStreams, Context.ROOT.withCancellation(), nanos);
+    }
+
+    /** Returns the other broker that leads a shard, or {@link #HERE}, which also applies if no leader is known. */
+    public int leader(int shard) {
+        int leader = partitions.leader(shard).broker();
+        return leader == LeaderTable.UNKNOWN || leader == self || listener(partitions, leader) == null ? HERE : leader;
+    }
+
+    /** Returns the leader of a partition in the same way; {@link #HERE} if the partition does not exist. */
+    int leader(@Nullable UUID topicId, QualifiedName topic, int partition) {
+        ClusterImage image = partitions.image();
+        Topic found = topicId == null ? image.topic(topic) : image.topic(topic.namespace(), topicId);
+        return found == null || partition < 0 || partition >= found.partitions().size()
+                ? HERE
+                : leader(found.partitions().get(partition).shard());
+    }
+
+    private int coordinator(String group) {
+        return leader(partitions.home(Origin.currentNamespace().qualify(group)));
+    }
+
+    /** Returns the other brokers that lead shards. */
+    public SortedSet<Integer> others() {
+        SortedSet<Integer> others = new TreeSet<>();
+        partitions.image().shards().keySet().forEach(shard -> others.add(leader(shard)));
+        others.remove(HERE);
+        return others;
     }
 
     /**
@@ -38,7 +163,7 @@ public final class Forwarding implements AutoCloseable {
      * must not block.
      */
     public AppendRelay appends(Runnable onReady) {
-        return new AppendRelay(leaders, outcomes, traffic, onReady, nanos);
+        return new AppendRelay(this, onReady, nanos);
     }
 
     /**
@@ -50,7 +175,7 @@ public final class Forwarding implements AutoCloseable {
     public Reading reading(FetchRequest request, int maxBytes, Function<FetchRequest, Reading> here) {
         Map<Integer, List<Integer>> byLeader = byLeader(
                 request.getPartsList(),
-                part -> leaders.of(
+                part -> leader(
                         id(part.getTopicId()),
                         Origin.currentNamespace().qualify(part.getTopic()),
                         part.getPartition()));
@@ -61,20 +186,17 @@ public final class Forwarding implements AutoCloseable {
                     parts, share -> Origin.within(call, () -> at(broker, share, share.getMaxBytes(), here)))));
             return new SplitReading(request, maxBytes, shares);
         }
-        int only =
-                byLeader.isEmpty() ? Leaders.HERE : byLeader.keySet().iterator().next();
+        int only = byLeader.isEmpty() ? HERE : byLeader.keySet().iterator().next();
         return at(only, request, maxBytes, here);
     }
 
     private Reading at(int broker, FetchRequest request, int maxBytes, Function<FetchRequest, Reading> here) {
-        return broker == Leaders.HERE
-                ? here.apply(request)
-                : new RemoteReading(broker, request, maxBytes, leaders, outcomes, traffic);
+        return broker == HERE ? here.apply(request) : new RemoteReading(broker, request, maxBytes, this);
     }
 
     /** Executes a unary call, with each part at its leader. Blocks for up to the deadline. */
     public <Q, A, I, R> A call(SplitCall<Q, A, I, R> split, Q request, long deadlineNanos, Function<Q, A> here) {
-        return new Scatter<>(split, leaders, outcomes, traffic, nanos).call(request, deadlineNanos, here);
+        return new Scatter<>(split, this).call(request, deadlineNanos, here);
     }
 
     static <I> Map<Integer, List<Integer>> byLeader(List<I> items, ToIntFunction<I> leader) {
@@ -89,15 +211,96 @@ public final class Forwarding implements AutoCloseable {
     /** Returns the indexes of an append's parts that other brokers lead, by leader. */
     public Map<Integer, List<Integer>> byLeader(Namespace namespace, List<ProducePart> parts) {
         Map<Integer, List<Integer>> byLeader = byLeader(
-                parts,
-                part -> leaders.of(id(part.getTopicId()), namespace.qualify(part.getTopic()), part.getPartition()));
-        byLeader.remove(Leaders.HERE);
+                parts, part -> leader(id(part.getTopicId()), namespace.qualify(part.getTopic()), part.getPartition()));
+        byLeader.remove(HERE);
         return byLeader;
     }
 
-    /** Returns the calls that one broker answers as a whole. */
-    public HomeCalls home() {
-        return new HomeCalls(leaders, outcomes, traffic, nanos);
+    /** Executes a call at the coordinator of a group, as {@link #callShard} does. */
+    public <Q, A> A call(
+            String group, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
+        int leader = coordinator(group);
+        return leader == HERE ? here.apply(request) : callBroker(leader, method, request, deadlineNanos);
+    }
+
+    /** Executes a call at the leader of a shard, or on this broker if no leader is known. Blocks for up to the deadline. */
+    public <Q, A> A callShard(
+            int shard, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
+        int leader = leader(shard);
+        return leader == HERE ? here.apply(request) : callBroker(leader, method, request, deadlineNanos);
+    }
+
+    /**
+     * Calls another broker, and blocks for up to the deadline.
+     *
+     * @throws FaultException the fault of that broker, or that it did not respond
+     */
+    public <Q, A> A callBroker(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+        SendTracker sending = new SendTracker();
+        traffic.requestSent((MessageLite) request);
+        try {
+            A response = ClientCalls.blockingUnaryCall(newCall(broker, method, sending, deadlineNanos), request);
+            traffic.responseReceived((MessageLite) response);
+            return response;
+        } catch (StatusRuntimeException e) {
+            traffic.failed();
+            throw new FaultException(
+                    FaultCodec.decode(outcomes.failed(broker, e.getStatus(), e.getTrailers(), sending.isPossible())),
+                    e);
+        }
+    }
+
+    /** Opens the stream of a group member to its coordinator. Returns null if this broker has to answer. */
+    public @Nullable StreamRelay<JoinRequest, JoinResponse> join(String group, StreamRelay.Back<JoinResponse> back) {
+        int leader = coordinator(group);
+        return leader == HERE ? null : relay(leader, GroupServiceGrpc.getJoinMethod(), back);
+    }
+
+    /** Opens the stream of a worker to another broker. Faults: SHARD_UNAVAILABLE. */
+    public StreamRelay<WorkRequest, WorkResponse> work(int broker, StreamRelay.Back<WorkResponse> back) {
+        return relay(broker, QueueServiceGrpc.getWorkMethod(), back);
+    }
+
+    /**
+     * Joins a queue at another broker, for a worker that runs in this broker. Faults: SHARD_UNAVAILABLE.
+     *
+     * @param id the same on each stream of the worker
+     * @param isPolling the worker only requests single messages, and does not count as a consumer
+     * @param listener called on network threads
+     */
+    public QueueDispatch.Session joinQueue(
+            int broker, String queue, UUID id, boolean isPolling, WorkerListener listener) {
+        ClientCall<WorkRequest, WorkResponse> call =
+                newStream(broker, QueueServiceGrpc.getWorkMethod(), currentOptions());
+        return WorkRelay.begin(broker, call, outcomes, queue, id, isPolling, listener);
+    }
+
+    private <Q, A> StreamRelay<Q, A> relay(int broker, MethodDescriptor<Q, A> method, StreamRelay.Back<A> back) {
+        return StreamRelay.begin(broker, newStream(broker, method, currentOptions()), outcomes, back);
+    }
+
+    private static CallOptions currentOptions() {
+        return Origin.with(Origin.current(), CallOptions.DEFAULT);
+    }
+
+    /** Creates a unary call for the client that this thread serves. */
+    <Q, A> ClientCall<Q, A> newCall(
+            int broker, MethodDescriptor<Q, A> method, SendTracker sending, long deadlineNanos) {
+        CallOptions options = sending.watched(currentOptions())
+                .withDeadlineAfter(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS);
+        return Origin.within(calls, () -> channels.channel(broker).newCall(method, options));
+    }
+
+    <Q, A> ClientCall<Q, A> newStream(int broker, MethodDescriptor<Q, A> method, CallOptions options) {
+        return Origin.within(calls, () -> channels.newStream(broker, method, options, maxStreams));
+    }
+
+    <Q, A> ClientCall<Q, A> newRead(int broker, MethodDescriptor<Q, A> method, CallOptions options) {
+        return Origin.within(calls, () -> channels.readChannel(broker).newCall(method, options));
+    }
+
+    Outcomes outcomes() {
+        return outcomes;
     }
 
     /** Whether an id is that of this broker. */
@@ -109,10 +312,14 @@ public final class Forwarding implements AutoCloseable {
         return traffic;
     }
 
-    /** Closes the connections to the other brokers. */
+    /** Ends all calls. */
     @Override
     public void close() {
-        leaders.close();
+        if (calls instanceof Context.CancellableContext ofView) {
+            ofView.close();
+        } else {
+            channels.close();
+        }
     }
 
     /** Returns an id; null: it is missing or malformed. This broker then answers with the fault. */

@@ -27,7 +27,7 @@ final class RemoteReading implements Reading {
     private final FetchRequest request;
     private final int maxBytes;
     private final @Nullable Origin origin = Origin.current();
-    private final Leaders leaders;
+    private final Forwarding forwarding;
     private final Outcomes outcomes;
     private final Traffic traffic;
     private final AtomicBoolean isReadable = new AtomicBoolean();
@@ -45,13 +45,13 @@ final class RemoteReading implements Reading {
     @GuardedBy("lock")
     private boolean isUnwanted;
 
-    RemoteReading(int broker, FetchRequest request, int maxBytes, Leaders leaders, Outcomes outcomes, Traffic traffic) {
+    RemoteReading(int broker, FetchRequest request, int maxBytes, Forwarding forwarding) {
         this.broker = broker;
         this.request = request;
         this.maxBytes = maxBytes;
-        this.leaders = leaders;
-        this.outcomes = outcomes;
-        this.traffic = traffic;
+        this.forwarding = forwarding;
+        this.outcomes = forwarding.outcomes();
+        this.traffic = forwarding.traffic();
     }
 
     @Override
@@ -179,15 +179,12 @@ final class RemoteReading implements Reading {
         private volatile @Nullable ClientCall<FetchRequest, FetchResponse> call;
 
         private void begin(FetchRequest asked) {
-            ClientCall<FetchRequest, FetchResponse> opened = leaders.call(
-                    broker,
-                    Leaders.Use.READ,
-                    FetchServiceGrpc.getFetchMethod(),
-                    Origin.with(origin, CallOptions.DEFAULT));
+            ClientCall<FetchRequest, FetchResponse> opened = forwarding.newRead(
+                    broker, FetchServiceGrpc.getFetchMethod(), Origin.with(origin, CallOptions.DEFAULT));
             opened.start(this, new Metadata());
             opened.sendMessage(asked);
             opened.halfClose();
-            traffic.passedOn(asked);
+            traffic.requestSent(asked);
             call = opened;
             // A drop or a read in the meantime found no call.
             if (isDropped) {
@@ -223,7 +220,7 @@ final class RemoteReading implements Reading {
 
         @Override
         public void onMessage(FetchResponse response) {
-            traffic.passedBack(response);
+            traffic.responseReceived(response);
             answer.complete(plain(response));
         }
 

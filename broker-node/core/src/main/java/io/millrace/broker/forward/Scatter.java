@@ -1,7 +1,6 @@
 package io.millrace.broker.forward;
 
 import com.google.protobuf.MessageLite;
-import io.grpc.CallOptions;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
@@ -12,13 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 
 /** Sends one call to all leaders of its parts at the same time. Immutable. */
-record Scatter<Q, A, I, R>(
-        SplitCall<Q, A, I, R> split, Leaders leaders, Outcomes outcomes, Traffic traffic, LongSupplier nanos) {
+record Scatter<Q, A, I, R>(SplitCall<Q, A, I, R> split, Forwarding forwarding) {
     /**
      * Executes the call, and blocks for up to the deadline. A fault of the whole call is thrown if this broker answers
      * all parts. Otherwise it becomes the error of each part.
@@ -27,21 +23,21 @@ record Scatter<Q, A, I, R>(
         List<I> parts = split.parts().apply(request);
         Map<Integer, List<Integer>> byLeader = Forwarding.byLeader(parts, part -> {
             SplitCall.Spot spot = split.spot().apply(part);
-            return leaders.of(null, Origin.currentNamespace().qualify(spot.topic()), spot.partition());
+            return forwarding.leader(null, Origin.currentNamespace().qualify(spot.topic()), spot.partition());
         });
-        if (byLeader.isEmpty() || (byLeader.size() == 1 && byLeader.containsKey(Leaders.HERE))) {
+        if (byLeader.isEmpty() || (byLeader.size() == 1 && byLeader.containsKey(Forwarding.HERE))) {
             return answer(split.results().apply(here.apply(request)));
         }
         Map<Integer, CompletableFuture<List<R>>> asked = new TreeMap<>();
         byLeader.forEach((broker, indexes) -> {
-            if (broker != Leaders.HERE) {
-                asked.put(broker, ask(broker, request, pick(parts, indexes), deadlineNanos));
+            if (broker != Forwarding.HERE) {
+                asked.put(broker, send(broker, request, pick(parts, indexes), deadlineNanos));
             }
         });
-        List<Integer> own = byLeader.get(Leaders.HERE);
+        List<Integer> own = byLeader.get(Forwarding.HERE);
         if (own != null) {
             List<I> ownParts = pick(parts, own);
-            asked.put(Leaders.HERE, CompletableFuture.completedFuture(ownResults(here, request, ownParts)));
+            asked.put(Forwarding.HERE, CompletableFuture.completedFuture(ownResults(here, request, ownParts)));
         }
         Map<Integer, R> results = new TreeMap<>();
         asked.forEach((broker, answered) -> {
@@ -63,7 +59,7 @@ record Scatter<Q, A, I, R>(
         try {
             return split.results().apply(here.apply(split.with().apply(request, parts)));
         } catch (FaultException e) {
-            return failed(parts, outcomes.of(e.fault()));
+            return failed(parts, forwarding.outcomes().of(e.fault()));
         }
     }
 
@@ -81,47 +77,47 @@ record Scatter<Q, A, I, R>(
     }
 
     /** Sends parts to a broker. The future does not fail. */
-    private CompletableFuture<List<R>> ask(int broker, Q request, List<I> parts, long deadlineNanos) {
+    private CompletableFuture<List<R>> send(int broker, Q request, List<I> parts, long deadlineNanos) {
         CompletableFuture<List<R>> answered = new CompletableFuture<>();
-        SendTracker departure = new SendTracker();
+        SendTracker sending = new SendTracker();
         Q own = split.with().apply(request, parts);
         try {
-            var call = leaders.call(
-                    broker,
-                    Leaders.Use.WRITE,
-                    split.method(),
-                    departure
-                            .watched(Origin.with(Origin.current(), CallOptions.DEFAULT))
-                            .withDeadlineAfter(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS));
-            traffic.passedOn((MessageLite) own);
+            var call = forwarding.newCall(broker, split.method(), sending, deadlineNanos);
+            forwarding.traffic().requestSent((MessageLite) own);
             ClientCalls.asyncUnaryCall(call, own, new StreamObserver<A>() {
                 @Override
                 public void onNext(A answer) {
-                    traffic.passedBack((MessageLite) answer);
+                    forwarding.traffic().responseReceived((MessageLite) answer);
                     List<R> results = split.results().apply(answer);
                     answered.complete(
                             results.size() == parts.size()
                                     ? results
-                                    : failed(parts, outcomes.failed(broker, Status.INTERNAL, null, split.isWrite())));
+                                    : failed(
+                                            parts,
+                                            forwarding
+                                                    .outcomes()
+                                                    .failed(broker, Status.INTERNAL, null, split.isWrite())));
                 }
 
                 @Override
                 public void onError(Throwable failure) {
-                    traffic.failed();
+                    forwarding.traffic().failed();
                     answered.complete(failed(
                             parts,
-                            outcomes.failed(
-                                    broker,
-                                    Status.fromThrowable(failure),
-                                    Status.trailersFromThrowable(failure),
-                                    split.isWrite() && departure.isPossible())));
+                            forwarding
+                                    .outcomes()
+                                    .failed(
+                                            broker,
+                                            Status.fromThrowable(failure),
+                                            Status.trailersFromThrowable(failure),
+                                            split.isWrite() && sending.isPossible())));
                 }
 
                 @Override
                 public void onCompleted() {}
             });
         } catch (FaultException e) {
-            answered.complete(failed(parts, outcomes.of(e.fault())));
+            answered.complete(failed(parts, forwarding.outcomes().of(e.fault())));
         }
         return answered;
     }

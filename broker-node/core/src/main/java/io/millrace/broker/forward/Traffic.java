@@ -9,12 +9,12 @@ public final class Traffic {
     private final LongAdder failures = new LongAdder();
     private final LongAdder bytes = new LongAdder();
 
-    void passedOn(MessageLite request) {
+    void requestSent(MessageLite request) {
         requests.increment();
         bytes.add(request.getSerializedSize());
     }
 
-    void passedBack(MessageLite answer) {
+    void responseReceived(MessageLite answer) {
         bytes.add(answer.getSerializedSize());
     }
 

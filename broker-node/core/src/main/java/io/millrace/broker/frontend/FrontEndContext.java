@@ -1,6 +1,7 @@
 package io.millrace.broker.frontend;
 
-import io.millrace.broker.cluster.SilentBrokers;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.Metrics;
@@ -9,10 +10,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of the broker's process that a front-end uses.
  *
+ * @param forwarding null: the broker is standalone
  * @param tls of all ports for clients
  * @param connectionLimits creates the limit of a port, by its name for the log
  * @param calls runs calls that block
@@ -21,7 +24,8 @@ import java.util.function.LongSupplier;
  */
 public record FrontEndContext(
         ClusterHealth health,
-        SilentBrokers silentBrokers,
+        LeaderClient leaders,
+        @Nullable Forwarding forwarding,
         Metrics metrics,
         BrokerTls tls,
         Function<String, ConnectionLimit> connectionLimits,

@@ -17,11 +17,11 @@ import java.util.random.RandomGenerator;
  * The parts of the broker that manage and coordinate groups.
  *
  * @param positions claims and commits
- * @param led serves coordinators at other brokers
+ *
  */
 public record GroupCore(
         Positions positions,
-        LedPositions led,
+
         GroupCoordinator coordinator,
         GroupInspector look,
         GroupAdmin admin,
@@ -49,7 +49,7 @@ public record GroupCore(
             LongSupplier nanos,
             RandomGenerator random) {
         LedPositions led = new LedPositions(partitions, fetches, nanos);
-        GroupPositions positions = new GroupPositions(commands, led, blocking, nanos);
+        GroupPositions positions = new GroupPositions(new PositionCalls(commands.leaders(), led), blocking, nanos);
         ClassicLink link = new ClassicLink(nanos);
         GroupMemory memory = new GroupMemory(bytesInFlight, nanos);
         GroupCoordinator coordinator = new GroupCoordinator(
@@ -63,7 +63,6 @@ public record GroupCore(
         commands.groupLimit().reclaimBy(expiry::reclaim);
         return new GroupCore(
                 new Positions(partitions, groups, fetches, nanos),
-                led,
                 coordinator,
                 look,
                 admin,

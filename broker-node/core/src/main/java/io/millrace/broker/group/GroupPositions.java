@@ -2,7 +2,6 @@ package io.millrace.broker.group;
 
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
-import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.PartitionId;
@@ -26,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param executor runs calls that block
  */
-record GroupPositions(ShardCommands commands, LedPositions led, Executor executor, LongSupplier nanos) {
+record GroupPositions(PositionCalls calls, Executor executor, LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupPositions.class);
 
     /** Maximum number of orders in one call, so that an entry's header stays small. */
@@ -75,7 +74,7 @@ record GroupPositions(ShardCommands commands, LedPositions led, Executor executo
         for (int from = 0; from < orders.size(); from += ORDERS_AT_ONCE) {
             List<PositionOrder> some = orders.subList(from, Math.min(orders.size(), from + ORDERS_AT_ONCE));
             try {
-                all.addAll(ask(shard, group, some, deadlineNanos));
+                all.addAll(calls.call(shard, group, some, deadlineNanos));
             } catch (FaultException e) {
                 Fault fault = e.fault();
                 some.forEach(order -> all.add(PositionStanding.failed(order.partition(), fault)));
@@ -89,7 +88,7 @@ record GroupPositions(ShardCommands commands, LedPositions led, Executor executo
      * there is no leader
      */
     List<PositionStanding> all(int shard, UUID group, long deadlineNanos) {
-        return ask(shard, group, List.of(), deadlineNanos);
+        return calls.call(shard, group, List.of(), deadlineNanos);
     }
 
     /** Requests all positions of the group in several shards at the same time. Returns at once. */
@@ -100,10 +99,5 @@ record GroupPositions(ShardCommands commands, LedPositions led, Executor executo
             asked.put(shard, CompletableFuture.supplyAsync(() -> all(shard, group, deadlineNanos), executor));
         }
         return asked;
-    }
-
-    private List<PositionStanding> ask(int shard, UUID group, List<PositionOrder> orders, long deadlineNanos) {
-        return commands.positions(
-                shard, group, orders, deadlineNanos, () -> led.answer(shard, group, orders, deadlineNanos));
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -123,7 +124,11 @@ final class FetchSessionTest {
                 0);
         return new Fetches(
                         partitions,
-                        new Groups(partitions, ShardCommands.alone(partitions, 100, System::nanoTime), new Random(1)),
+                        new Groups(
+                                partitions,
+                                new ShardCommands(
+                                        partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime),
+                                new Random(1)),
                         System::nanoTime,
                         Runnable::run,
                         timers,

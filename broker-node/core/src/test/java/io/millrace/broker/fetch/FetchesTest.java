@@ -3,6 +3,7 @@ package io.millrace.broker.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -26,7 +27,10 @@ final class FetchesTest {
 
     private Fetches fetches() {
         Partitions partitions = new Partitions(() -> ClusterImage.EMPTY, shard -> null, Routes.alone(1, shard -> null));
-        Groups groups = new Groups(partitions, ShardCommands.alone(partitions, 100, System::nanoTime), new Random(1));
+        Groups groups = new Groups(
+                partitions,
+                new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime),
+                new Random(1));
         return new Fetches(partitions, groups, System::nanoTime, handedOver::add, timers, Fetches.ReadListener.NONE);
     }
 

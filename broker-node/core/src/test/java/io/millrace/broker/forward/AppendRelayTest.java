@@ -3,16 +3,15 @@ package io.millrace.broker.forward;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Context;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.millrace.broker.access.AccessImage;
-import io.millrace.broker.metadata.exchange.NamespaceSet;
-import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.cluster.Address;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.tls.BrokerTls;
 import io.millrace.testing.FreePorts;
 import io.millrace.v1.Effect;
 import io.millrace.v1.Endpoint;
@@ -28,7 +27,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -46,10 +44,18 @@ final class AppendRelayTest {
     private final int port = FreePorts.take(1).get(0);
     private final FakeLeader leader = new FakeLeader();
     private final AtomicInteger readied = new AtomicInteger();
-    private final Traffic traffic = new Traffic();
-    private final Leaders leaders = new Leaders(1, partitions(port), 1 << 20, 256);
-    private final AppendRelay relay =
-            new AppendRelay(leaders, new Outcomes(1), traffic, readied::incrementAndGet, System::nanoTime);
+    private final Forwarding forwarding = new Forwarding(
+            1,
+            new Partitions(() -> ClusterImage.EMPTY, shard -> null, Routes.alone(1, shard -> null)),
+            new ChannelPool(
+                    broker -> broker == 2 ? new Address("127.0.0.1", port) : null,
+                    BrokerTls.NONE.peers(),
+                    channel -> channel.directExecutor().disableRetry()),
+            128,
+            Context.ROOT,
+            System::nanoTime);
+    private final Traffic traffic = forwarding.traffic();
+    private final AppendRelay relay = forwarding.appends(readied::incrementAndGet);
     private @Nullable Server server;
 
     /** Answers when told to. */
@@ -98,24 +104,6 @@ final class AppendRelayTest {
         }
     }
 
-    private static Partitions partitions(int port) {
-        TreeMap<Integer, BrokerEntry> brokers = new TreeMap<>();
-        brokers.put(2, BrokerEntry.of(2, 1, "", "127.0.0.1", port, null));
-        ClusterImage empty = ClusterImage.EMPTY;
-        ClusterImage image = new ClusterImage(
-                null,
-                1,
-                brokers,
-                empty.shards(),
-                empty.topics(),
-                empty.slots(),
-                0,
-                Formats.FIRST,
-                AccessImage.EMPTY,
-                NamespaceSet.ONLY_DEFAULT);
-        return new Partitions(() -> image, shard -> null, Routes.alone(1, shard -> null));
-    }
-
     private void listen() throws IOException {
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
                 .addService(leader)
@@ -125,7 +113,7 @@ final class AppendRelayTest {
 
     @AfterEach
     void close() {
-        leaders.close();
+        forwarding.close();
         if (server != null) {
             server.shutdownNow();
         }

@@ -3,6 +3,7 @@ package io.millrace.broker.group;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.routing.Groups;
@@ -65,7 +66,7 @@ final class OneShard implements AutoCloseable {
         led.start(LocalReplicatedLog.open(log, led.machine(), 1, Hook.NONE));
         Partitions partitions = new Partitions(
                 OneShard::image, id -> id == SHARD ? led : null, Routes.alone(1, id -> led.leadership()));
-        commands = ShardCommands.alone(partitions, 100, System::nanoTime);
+        commands = new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime);
         Groups known = new Groups(partitions, commands, new Random(1));
         Time time = Time.of(InstantSource.system(), nanos::get);
         groups = GroupCore.of(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
@@ -121,7 +122,7 @@ final class TopicSagaTest {
             topics = new Topics(
                     metadata,
                     partitions,
-                    ShardCommands.alone(partitions, 100, System::nanoTime),
+                    new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime),
                     new Topics.Limits(4, Placement.RANGES, 100, 150, 1 << 20),
                     new TopicConfigs(1 << 20, TopicRetention.defaults(Duration.ZERO, 0)),
                     new Random(1),

@@ -2,7 +2,7 @@ package io.millrace.broker.member;
 
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.copy.ReplicaCopies;
-import io.millrace.broker.group.LedPositions;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -10,7 +10,6 @@ import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.routing.MetadataChange;
-import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.verify.ReplicaCheck;
@@ -60,8 +59,8 @@ public final class ActiveMember implements AutoCloseable {
 
     /**
      * @param metadata to change the placement of replicas
-     * @param commands to shards; only those that this broker leads are used
-     * @param positions of groups, for coordinators on other brokers
+     * @param leaders receives the handlers of this member
+     *
      */
     public ActiveMember(
             Membership membership,
@@ -69,8 +68,7 @@ public final class ActiveMember implements AutoCloseable {
             ReplicaCopies copies,
             MetadataView view,
             MetadataShard metadata,
-            ShardCommands commands,
-            LedPositions positions,
+            LeaderClient leaders,
             ReplicaCheck replicaCheck,
             LongSupplier nanos,
             Executor executor) {
@@ -78,17 +76,15 @@ public final class ActiveMember implements AutoCloseable {
         this.own = own;
         this.view = view;
         int self = membership.self().broker();
+        new ReplicaCalls(membership.self(), own, copies, view, nanos).register(leaders.handlers());
         this.calls = new MemberCalls(
                 membership.member(),
                 membership.formation(),
                 membership.book(),
                 own,
-                copies,
-                commands,
-                positions,
+                leaders.handlers(),
                 replicaCheck,
                 membership.server(),
-                view,
                 this::moveFailures,
                 nanos);
         this.follower = new MetadataFollower(
@@ -114,16 +110,8 @@ public final class ActiveMember implements AutoCloseable {
                 executor,
                 nanos);
         this.health = look;
-        this.placement = new PlacementLoop(
-                self,
-                this::leadsMetadata,
-                view::image,
-                metadata,
-                look::statuses,
-                calls,
-                membership.peers(),
-                executor,
-                nanos);
+        this.placement =
+                new PlacementLoop(this::leadsMetadata, view::image, metadata, look::statuses, leaders, executor, nanos);
     }
 
     /**

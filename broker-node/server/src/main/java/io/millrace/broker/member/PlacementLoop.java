@@ -1,13 +1,14 @@
 package io.millrace.broker.member;
 
+import io.grpc.MethodDescriptor;
 import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ReplicaState;
-import io.millrace.broker.peer.PeerCalls;
-import io.millrace.broker.peer.PeerClient;
+import io.millrace.broker.peer.StatusCodec;
 import io.millrace.broker.placement.Plan;
 import io.millrace.broker.placement.Reconciler;
 import io.millrace.broker.placement.Seat;
@@ -16,6 +17,12 @@ import io.millrace.broker.placement.Step;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.ChangeMembersRequest;
+import io.millrace.internal.v1.CloseReplicaRequest;
+import io.millrace.internal.v1.CopyReplicaRequest;
+import io.millrace.internal.v1.HandOverRequest;
+import io.millrace.internal.v1.OpenReplicaRequest;
+import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.RaftVoter;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,35 +58,30 @@ final class PlacementLoop {
     private static final long CHANGE_NANOS = TimeUnit.SECONDS.toNanos(50);
     private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private final int self;
     private final BooleanSupplier leadsMetadata;
     private final Supplier<ClusterImage> image;
     private final MetadataShard metadata;
     private final Function<ClusterImage, Map<Integer, BrokerStatus>> statuses;
-    private final PeerCalls here;
-    private final PeerClient peers;
+    private final LeaderClient brokers;
     private final Executor executor;
     private final LongSupplier nanos;
     private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
     private final Map<Integer, String> failures = new ConcurrentHashMap<>();
 
     PlacementLoop(
-            int self,
             BooleanSupplier leadsMetadata,
             Supplier<ClusterImage> image,
             MetadataShard metadata,
             Function<ClusterImage, Map<Integer, BrokerStatus>> statuses,
-            PeerCalls here,
-            PeerClient peers,
+            LeaderClient brokers,
             Executor executor,
             LongSupplier nanos) {
-        this.self = self;
+
         this.leadsMetadata = leadsMetadata;
         this.image = image;
         this.metadata = metadata;
         this.statuses = statuses;
-        this.here = here;
-        this.peers = peers;
+        this.brokers = brokers;
         this.executor = executor;
         this.nanos = nanos;
     }
@@ -189,12 +191,12 @@ final class PlacementLoop {
             changeMembers(refill.shard(), refill.leader(), members, members);
             open(refill.shard(), refill.seat(), refill.damage(), current);
         } else if (step instanceof Step.Copy copy) {
-            long deadline = nanos.getAsLong() + OPEN_NANOS;
-            if (copy.seat().broker() == self) {
-                here.copyReplica(copy.shard(), copy.leader(), current.version(), deadline);
-            } else {
-                peers.copyReplica(copy.seat().broker(), copy.shard(), copy.leader(), current.version(), deadline);
-            }
+            CopyReplicaRequest request = CopyReplicaRequest.newBuilder()
+                    .setShard(copy.shard())
+                    .setSource(copy.leader())
+                    .setMetadataVersion(current.version())
+                    .build();
+            call(copy.seat().broker(), PeerServiceGrpc.getCopyReplicaMethod(), request, OPEN_NANOS);
         } else if (step instanceof Step.Add add) {
             // The new member receives this version of the placement, so that an older order cannot close it any more.
             open(add.shard(), add.seat(), 0, current);
@@ -207,38 +209,38 @@ final class PlacementLoop {
             changeMembers(remove.shard(), remove.leader(), voters(remove.members(), seats), voters(members, seats));
         } else if (step instanceof Step.HandOver handOver) {
             RaftVoter to = voters(Set.of(handOver.to()), seats).get(0);
-            long deadline = nanos.getAsLong() + HAND_OVER_NANOS;
-            if (handOver.leader() == self) {
-                here.handOver(handOver.shard(), to, deadline);
-            } else {
-                peers.handOver(handOver.leader(), handOver.shard(), to, deadline);
-            }
+            HandOverRequest request = HandOverRequest.newBuilder()
+                    .setShard(handOver.shard())
+                    .setTo(StatusCodec.seat(to))
+                    .build();
+            call(handOver.leader(), PeerServiceGrpc.getHandOverMethod(), request, HAND_OVER_NANOS);
         } else if (step instanceof Step.Close close) {
-            long deadline = nanos.getAsLong() + OPEN_NANOS;
-            if (close.seat().broker() == self) {
-                here.closeReplica(close.shard(), current.version(), deadline);
-            } else {
-                peers.closeReplica(close.seat().broker(), close.shard(), current.version(), deadline);
-            }
+            CloseReplicaRequest request = CloseReplicaRequest.newBuilder()
+                    .setShard(close.shard())
+                    .setMetadataVersion(current.version())
+                    .build();
+            call(close.seat().broker(), PeerServiceGrpc.getCloseReplicaMethod(), request, OPEN_NANOS);
         }
     }
 
     private void changeMembers(int shard, int leader, List<RaftVoter> from, List<RaftVoter> to) {
-        long deadline = nanos.getAsLong() + CHANGE_NANOS;
-        if (leader == self) {
-            here.changeMembers(shard, from, to, deadline);
-        } else {
-            peers.changeMembers(leader, shard, from, to, deadline);
-        }
+        ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setShard(shard);
+        from.forEach(voter -> request.addFrom(StatusCodec.seat(voter)));
+        to.forEach(voter -> request.addTo(StatusCodec.seat(voter)));
+        call(leader, PeerServiceGrpc.getChangeMembersMethod(), request.build(), CHANGE_NANOS);
     }
 
     private void open(int shard, Seat seat, long damage, ClusterImage current) {
-        long deadline = nanos.getAsLong() + OPEN_NANOS;
-        if (seat.broker() == self) {
-            here.openReplica(shard, damage, current.version(), deadline);
-        } else {
-            peers.openReplica(seat.broker(), shard, damage, current.version(), deadline);
-        }
+        OpenReplicaRequest request = OpenReplicaRequest.newBuilder()
+                .setShard(shard)
+                .setDamage(damage)
+                .setMetadataVersion(current.version())
+                .build();
+        call(seat.broker(), PeerServiceGrpc.getOpenReplicaMethod(), request, OPEN_NANOS);
+    }
+
+    private <Q> void call(int broker, MethodDescriptor<Q, ?> method, Q request, long timeoutNanos) {
+        var unused = brokers.callBroker(broker, method, request, nanos.getAsLong() + timeoutNanos);
     }
 
     private static List<RaftVoter> voters(Set<Seat> wanted, Map<Seat, RaftVoter> seats) {

@@ -2,12 +2,15 @@ package io.millrace.broker.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.BeginCheckpointResponse;
 import io.millrace.internal.v1.ChecksumsOfCheckpointRequest;
 import io.millrace.internal.v1.ChecksumsOfCheckpointResponse;
+import io.millrace.internal.v1.EndCheckpointResponse;
+import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.ReadCheckpointRequest;
 import io.millrace.internal.v1.ReadCheckpointResponse;
 import io.millrace.replication.checkpoint.CheckpointFile;
@@ -16,12 +19,30 @@ import io.millrace.replication.checkpoint.ManifestCodec;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import java.nio.ByteBuffer;
+import java.util.function.IntFunction;
 
 /** Answers the calls of brokers that copy the checkpoints of a replica here. Each answer contains 4 MiB at most. */
-final class CheckpointCalls {
+public final class CheckpointCalls {
     private CheckpointCalls() {}
 
-    static BeginCheckpointResponse begin(Checkpoints checkpoints) {
+    /** @param checkpoints returns the checkpoints of this broker's replica of a shard */
+    public static void register(PeerHandlers handlers, IntFunction<Checkpoints> checkpoints) {
+        handlers.register(
+                PeerServiceGrpc.getBeginCheckpointMethod(),
+                (request, deadline) -> begin(checkpoints.apply(request.getShard())));
+        handlers.register(
+                PeerServiceGrpc.getChecksumsOfCheckpointMethod(),
+                (request, deadline) -> checksums(checkpoints.apply(request.getShard()), request));
+        handlers.register(
+                PeerServiceGrpc.getReadCheckpointMethod(),
+                (request, deadline) -> read(checkpoints.apply(request.getShard()), request));
+        handlers.register(PeerServiceGrpc.getEndCheckpointMethod(), (request, deadline) -> {
+            checkpoints.apply(request.getShard()).release(IdBytes.requested(request.getId()));
+            return EndCheckpointResponse.getDefaultInstance();
+        });
+    }
+
+    private static BeginCheckpointResponse begin(Checkpoints checkpoints) {
         Checkpoints.Lease lease = checkpoints.open();
         return BeginCheckpointResponse.newBuilder()
                 .setId(IdBytes.of(lease.id()))
@@ -29,7 +50,8 @@ final class CheckpointCalls {
                 .build();
     }
 
-    static ChecksumsOfCheckpointResponse checksums(Checkpoints checkpoints, ChecksumsOfCheckpointRequest request) {
+    private static ChecksumsOfCheckpointResponse checksums(
+            Checkpoints checkpoints, ChecksumsOfCheckpointRequest request) {
         ChecksumsOfCheckpointResponse.Builder response = ChecksumsOfCheckpointResponse.newBuilder();
         try {
             for (int each : checkpoints.checksums(IdBytes.requested(request.getId()), request.getFile())) {
@@ -41,7 +63,7 @@ final class CheckpointCalls {
         return response.build();
     }
 
-    static ReadCheckpointResponse read(Checkpoints checkpoints, ReadCheckpointRequest request) {
+    private static ReadCheckpointResponse read(Checkpoints checkpoints, ReadCheckpointRequest request) {
         if (request.getLength() < 0 || request.getLength() > CheckpointFile.CHUNK_BYTES) {
             throw Fault.of(ErrorCode.INVALID_REQUEST, "", "A read of " + request.getLength() + " bytes.")
                     .asException();

@@ -1,76 +1,39 @@
 package io.millrace.broker.peer;
 
 import com.google.protobuf.ByteString;
-import io.grpc.ConnectivityState;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.CertificateAdvice;
 import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.metadata.image.IdBytes;
-import io.millrace.broker.metadata.routing.Bounds;
-import io.millrace.broker.metadata.routing.ErasedPart;
-import io.millrace.broker.metadata.routing.FoundGroup;
-import io.millrace.broker.metadata.routing.MetadataChange;
-import io.millrace.broker.metadata.routing.Numbers;
-import io.millrace.broker.metadata.routing.PositionOrder;
-import io.millrace.broker.metadata.routing.PositionStanding;
-import io.millrace.broker.metadata.routing.RemoteShards;
+import io.millrace.broker.forward.ChannelPool;
+import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.tls.PeerTls;
 import io.millrace.broker.verify.CheckSink;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
-import io.millrace.internal.v1.BoundsRequest;
-import io.millrace.internal.v1.ChangeMembersRequest;
-import io.millrace.internal.v1.ChangeMetadataRequest;
-import io.millrace.internal.v1.ChangeMetadataResponse;
 import io.millrace.internal.v1.CheckReplicaPart;
 import io.millrace.internal.v1.CheckReplicaRequest;
-import io.millrace.internal.v1.CloseReplicaRequest;
-import io.millrace.internal.v1.CopyReplicaRequest;
-import io.millrace.internal.v1.DropTopicsRequest;
-import io.millrace.internal.v1.EraseStepRequest;
-import io.millrace.internal.v1.EraseStepResponse;
-import io.millrace.internal.v1.ErasedToRequest;
-import io.millrace.internal.v1.ExecuteRequest;
-import io.millrace.internal.v1.FindGroupRequest;
-import io.millrace.internal.v1.FindGroupResponse;
-import io.millrace.internal.v1.HandOverRequest;
 import io.millrace.internal.v1.HelloRequest;
 import io.millrace.internal.v1.HelloResponse;
-import io.millrace.internal.v1.MetadataEntry;
-import io.millrace.internal.v1.OpenReplicaRequest;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.PeerServiceGrpc.PeerServiceBlockingStub;
-import io.millrace.internal.v1.PositionsRequest;
 import io.millrace.internal.v1.ReadExtentPart;
 import io.millrace.internal.v1.ReadExtentRequest;
 import io.millrace.internal.v1.StatusRequest;
-import io.millrace.replication.RaftVoter;
-import io.millrace.replication.RetentionOutlook;
-import io.millrace.replication.clean.Erasure;
-import io.millrace.replication.state.CommandResult;
-import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.state.command.CommandTypes;
-import io.millrace.replication.state.expiry.Pin;
-import io.netty.channel.ChannelOption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -79,18 +42,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Calls the other brokers. There is one connection to each broker. It is opened when it is needed, and opened again
- * when the broker has another address. Every call has a deadline. Thread safe.
- */
-public final class PeerClient implements RemoteShards, AutoCloseable {
+/** Calls the cluster ports of the other brokers. Every call has a deadline, and faults as in {@link PeerTransport}. Thread safe. */
+public final class PeerClient implements PeerTransport, AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 8 << 20;
-    /**
-     * Timeout of a connect. Without it, a connect that was lost in a network partition would delay the next one for as
-     * long as the partition lasted.
-     */
-    private static final int CONNECT_MILLIS = 1_000;
-
     /** Timeout for another broker to make a checkpoint, or to read a segment file. */
     private static final long CHECKPOINT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -98,13 +52,11 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
     private static final long DEEP_CHECK_NANOS = TimeUnit.DAYS.toNanos(1);
 
     private final Supplier<Member> self;
-    private final IntFunction<@Nullable Peer> peers;
+
     private final PeerTls tls;
     private final LongSupplier nanos;
-    private final Map<Integer, Connection> connections = new ConcurrentHashMap<>();
+    private final ChannelPool channels;
     private final Context.CancellableContext copies = Context.ROOT.withCancellation();
-
-    private record Connection(Address address, ManagedChannel channel) {}
 
     /**
      * @param self what this broker reports about itself now
@@ -112,7 +64,13 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
      */
     public PeerClient(Supplier<Member> self, IntFunction<@Nullable Peer> peers, PeerTls tls, LongSupplier nanos) {
         this.self = self;
-        this.peers = peers;
+        this.channels = new ChannelPool(
+                broker -> {
+                    Peer peer = peers.apply(broker);
+                    return peer == null ? null : peer.address();
+                },
+                tls,
+                channel -> channel.maxInboundMessageSize(MAX_MESSAGE_BYTES));
         this.tls = tls;
         this.nanos = nanos;
     }
@@ -122,7 +80,7 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
      * later.
      */
     public Forming.Answer hello(Address address, long timeoutNanos) {
-        ManagedChannel channel = dial(PeerTls.ANY, address);
+        ManagedChannel channel = channels.open(PeerTls.ANY, address);
         try {
             HelloResponse response = PeerServiceGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS)
@@ -157,73 +115,19 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
                         + CertificateAdvice.of(List.of(self.get().peer())));
     }
 
-    private ManagedChannel dial(int broker, Address address) {
-        return tls.secure(NettyChannelBuilder.forAddress(address.host(), address.port()), broker)
-                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-                // The peer streams detect a silent broker sooner; this is for a broker without a stream.
-                .keepAliveTime(10, TimeUnit.SECONDS)
-                .keepAliveTimeout(5, TimeUnit.SECONDS)
-                .build();
-    }
-
-    /**
-     * Handles a broker that sends nothing any more: calls to it fail now, and the next call opens another connection.
-     */
+    /** Closes the connection to an unresponsive broker: its calls fail now, and the next call connects again. */
     public void silent(int broker) {
-        close(connections.remove(broker));
+        channels.disconnect(broker);
     }
 
-    private static void close(@Nullable Connection connection) {
-        if (connection != null) {
-            connection.channel().shutdownNow();
-        }
-    }
-
-    /** Closes connections to brokers that are no longer in the cluster. */
-    private void closeUnknown() {
-        for (int broker : Set.copyOf(connections.keySet())) {
-            if (peers.apply(broker) == null) {
-                close(connections.remove(broker));
-            }
-        }
+    private Channel channel(int broker) {
+        return ClientInterceptors.intercept(
+                channels.channel(broker), headers(broker).sent());
     }
 
     private PeerServiceBlockingStub stub(int broker, long deadlineNanos) {
-        return PeerServiceGrpc.newBlockingStub(channelTo(broker))
-                .withInterceptors(headers(broker).sent())
+        return PeerServiceGrpc.newBlockingStub(channel(broker))
                 .withDeadlineAfter(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS);
-    }
-
-    private ManagedChannel channelTo(int broker) {
-        Peer peer = peers.apply(broker);
-        if (peer == null) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            "broker/" + broker,
-                            "It is not known yet where broker " + broker + " is. Try again.")
-                    .asException();
-        }
-        ManagedChannel channel = connection(broker, peer.address()).channel();
-        if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            channel.resetConnectBackoff(); // the backoff grows to minutes
-        }
-        return channel;
-    }
-
-    private Connection connection(int broker, Address address) {
-        Connection present = connections.get(broker);
-        if (present != null && present.address().equals(address)) {
-            return present;
-        }
-        closeUnknown();
-        return connections.compute(broker, (id, before) -> {
-            if (before != null && before.address().equals(address)) {
-                return before;
-            }
-            close(before);
-            return new Connection(address, dial(broker, address));
-        });
     }
 
     private Headers headers(int broker) {
@@ -248,151 +152,17 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
     }
 
     @Override
-    public MetadataChange change(int broker, MetadataEntry entry, long deadlineNanos) {
-        ChangeMetadataResponse response = call(
-                broker,
-                deadlineNanos,
-                stub -> stub.changeMetadata(
-                        ChangeMetadataRequest.newBuilder().setEntry(entry).build()));
-        return new MetadataChange(
-                response.getVersion(),
-                response.getProducerIds(),
-                response.getOutcomesList().stream()
-                        .map(one -> one.hasRefusal()
-                                ? Optional.of(FaultCodec.decode(one.getRefusal()))
-                                : Optional.<Fault>empty())
-                        .toList());
-    }
-
-    @Override
-    public <R extends CommandResult> R execute(int broker, int shard, ShardCommand<R> command, long deadlineNanos) {
-        return CommandTypes.decodeResult(
-                command,
-                call(
-                        broker,
-                        deadlineNanos,
-                        stub -> stub.execute(ExecuteRequest.newBuilder()
-                                .setShard(shard)
-                                .setCommand(CommandTypes.encode(command))
-                                .build())));
-    }
-
-    @Override
-    public List<UUID> dropTopics(int broker, int shard, List<UUID> topics, long deadlineNanos) {
-        DropTopicsRequest request = DropTopicsRequest.newBuilder()
-                .setShard(shard)
-                .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
-                .build();
-        return call(broker, deadlineNanos, stub -> stub.dropTopics(request)).getUnfinishedIdsList().stream()
-                .map(IdBytes::id)
-                .toList();
-    }
-
-    @Override
-    public List<PositionStanding> positions(
-            int broker, int shard, UUID group, List<PositionOrder> orders, long deadlineNanos) {
-        PositionsRequest request = PositionCodec.encode(shard, group, orders);
-        return PositionCodec.decode(call(broker, deadlineNanos, stub -> stub.positions(request)));
-    }
-
-    @Override
-    public @Nullable FoundGroup findGroup(int broker, int shard, String name, long deadlineNanos) {
-        FindGroupResponse response = call(
-                broker,
-                deadlineNanos,
-                stub -> stub.findGroup(FindGroupRequest.newBuilder()
-                        .setShard(shard)
-                        .setName(name)
-                        .build()));
-        return response.getGroupId().isEmpty()
-                ? null
-                : new FoundGroup(IdBytes.id(response.getGroupId()), response.getHasMembers());
-    }
-
-    @Override
-    public List<Bounds> bounds(int broker, int shard, UUID topic, Numbers wanted, long deadlineNanos) {
+    public <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
         return call(
-                        broker,
-                        deadlineNanos,
-                        stub -> stub.bounds(BoundsRequest.newBuilder()
-                                .setShard(shard)
-                                .setTopicId(IdBytes.of(topic))
-                                .setFrom(wanted.from())
-                                .setTo(wanted.to())
-                                .build()))
-                .getPartitionsList()
-                .stream()
-                .map(one -> new Bounds(
-                        one.getNumber(),
-                        one.getLogStart(),
-                        one.getLogEnd(),
-                        one.getRecords(),
-                        one.getBytes(),
-                        new RetentionOutlook(
-                                one.getOldestMillis(),
-                                one.getExpiresMillis(),
-                                one.getPinsList().stream()
-                                        .map(pin -> new Pin(IdBytes.id(pin.getGroupId()), pin.getOffset()))
-                                        .toList())))
-                .toList();
+                broker,
+                deadlineNanos,
+                stub -> ClientCalls.blockingUnaryCall(stub.getChannel(), method, stub.getCallOptions(), request));
     }
 
-    /** Returns the status of another broker, with its replicas. Faults: as {@link RemoteShards}. */
+    /** Returns the status of another broker, with its replicas. */
     public BrokerStatus status(int broker, long deadlineNanos) {
-        return StatusCodec.decode(call(broker, deadlineNanos, stub -> stub.status(StatusRequest.getDefaultInstance())));
-    }
-
-    /**
-     * Creates a replica on another broker. The faults of this call and of those below are those of {@link PeerCalls}
-     * and {@link RemoteShards}.
-     */
-    public void openReplica(int broker, int shard, long damage, long metadataVersion, long deadlineNanos) {
-        var unused = call(
-                broker,
-                deadlineNanos,
-                stub -> stub.openReplica(OpenReplicaRequest.newBuilder()
-                        .setShard(shard)
-                        .setDamage(damage)
-                        .setMetadataVersion(metadataVersion)
-                        .build()));
-    }
-
-    public void closeReplica(int broker, int shard, long metadataVersion, long deadlineNanos) {
-        var unused = call(
-                broker,
-                deadlineNanos,
-                stub -> stub.closeReplica(CloseReplicaRequest.newBuilder()
-                        .setShard(shard)
-                        .setMetadataVersion(metadataVersion)
-                        .build()));
-    }
-
-    public void changeMembers(int broker, int shard, List<RaftVoter> from, List<RaftVoter> to, long deadlineNanos) {
-        ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setShard(shard);
-        from.forEach(seat -> request.addFrom(StatusCodec.seat(seat)));
-        to.forEach(seat -> request.addTo(StatusCodec.seat(seat)));
-        var unused = call(broker, deadlineNanos, stub -> stub.changeMembers(request.build()));
-    }
-
-    public void handOver(int broker, int shard, RaftVoter to, long deadlineNanos) {
-        var unused = call(
-                broker,
-                deadlineNanos,
-                stub -> stub.handOver(HandOverRequest.newBuilder()
-                        .setShard(shard)
-                        .setTo(StatusCodec.seat(to))
-                        .build()));
-    }
-
-    public void copyReplica(int broker, int shard, int source, long metadataVersion, long deadlineNanos) {
-        var unused = call(
-                broker,
-                deadlineNanos,
-                stub -> stub.copyReplica(CopyReplicaRequest.newBuilder()
-                        .setShard(shard)
-                        .setSource(source)
-                        .setMetadataVersion(metadataVersion)
-                        .build()));
+        return StatusCodec.decode(
+                call(broker, PeerServiceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), deadlineNanos));
     }
 
     /** Makes another broker create a checkpoint of its replica. Each call for its files has its own deadline. */
@@ -408,7 +178,7 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
         copies.cancel(null);
     }
 
-    /** Checks the replica of another broker; the sink is notified on this thread. Faults: as {@link RemoteShards}. */
+    /** Checks the replica of another broker; the sink is notified on this thread.  */
     public void check(int broker, CheckReplicaRequest request, CheckSink sink) {
         long timeoutNanos = request.getDeep()
                 ? DEEP_CHECK_NANOS
@@ -431,38 +201,8 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
         }
     }
 
-    @Override
-    public ErasedPart eraseStep(
-            int broker, int shard, PartitionId id, Erasure.Target target, long from, long end, long deadlineNanos) {
-        EraseStepRequest.Builder request = EraseStepRequest.newBuilder()
-                .setShard(shard)
-                .setTopicId(IdBytes.of(id.topic()))
-                .setNumber(id.number())
-                .setOffset(target.offset())
-                .setFrom(from)
-                .setEnd(end);
-        if (target.key() != null) {
-            request.setHasKey(true).setKey(ByteString.copyFrom(target.key()));
-        }
-        EraseStepResponse response = call(broker, deadlineNanos, stub -> stub.eraseStep(request.build()));
-        return new ErasedPart(response.getNext(), response.getEnd(), response.getRecords(), response.getBytes());
-    }
-
     /**
-     * Returns the last erasure order that another broker's replica has completed on its disk. Faults: as
-     * {@link RemoteShards}.
-     */
-    public long erasedTo(int broker, int shard, long deadlineNanos) {
-        return call(
-                        broker,
-                        deadlineNanos,
-                        stub -> stub.erasedTo(
-                                ErasedToRequest.newBuilder().setShard(shard).build()))
-                .getRaftIndex();
-    }
-
-    /**
-     * Returns the bytes of an extent from another broker. Faults: as {@link RemoteShards}, CORRUPT, UNKNOWN_PARTITION
+     * Returns the bytes of an extent from another broker. Further faults: CORRUPT, UNKNOWN_PARTITION
      * where it has no such extent.
      */
     public ByteBuffer extent(
@@ -495,15 +235,13 @@ public final class PeerClient implements RemoteShards, AutoCloseable {
     /** Follows the metadata from its leader, until the stream ends or is closed. Faults: the leader is not known. */
     public MetadataStream watch(int broker, MetadataStream.Listener listener) throws FaultException {
         MetadataStream stream = new MetadataStream(listener);
-        stream.begin(PeerServiceGrpc.newStub(channelTo(broker))
-                .withInterceptors(headers(broker).sent())
-                .watchMetadata(stream));
+        stream.begin(PeerServiceGrpc.newStub(channel(broker)).watchMetadata(stream));
         return stream;
     }
 
     @Override
     public void close() {
         endCopies();
-        connections.values().forEach(PeerClient::close);
+        channels.close();
     }
 }

@@ -39,12 +39,8 @@ final class PeerErrors {
 
     Metadata trailers(Fault fault) {
         Metadata trailers = new Metadata();
-        trailers.put(DETAIL_KEY, encode(fault).toByteArray());
+        trailers.put(DETAIL_KEY, codec.encode(fault).toByteArray());
         return trailers;
-    }
-
-    ErrorDetail encode(Fault fault) {
-        return codec.encode(fault);
     }
 
     /** Returns the fault that another broker sent; where it sent none, a fault with an unknown outcome. */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param calls null: this broker is not a member yet
  */
-record PeerGate(PeerErrors errors, Supplier<Member> self, Supplier<@Nullable PeerCalls> calls)
+record PeerGate(PeerErrors errors, Supplier<Member> self, Supplier<@Nullable LocalMember> calls)
         implements ServerInterceptor {
     private static final String HELLO = PeerServiceGrpc.getHelloMethod().getFullMethodName();
     private static final Context.Key<Headers> CALLER = Context.key("millrace-peer");
@@ -57,7 +57,7 @@ record PeerGate(PeerErrors errors, Supplier<Member> self, Supplier<@Nullable Pee
         if (headers.protocol() != PeerServer.PROTOCOL) {
             return PeerServer.otherProtocol(headers.protocol());
         }
-        PeerCalls open = calls.get();
+        LocalMember open = calls.get();
         if (open == null || me.formed() == null) {
             return Fault.of(ErrorCode.SHARD_UNAVAILABLE, resource, "The broker is starting. Try again.");
         }

@@ -29,7 +29,7 @@ public final class PeerServer implements AutoCloseable {
     private final PeerErrors errors;
     private final MetadataWatchers watchers;
     private volatile Member self;
-    private volatile @Nullable PeerCalls calls;
+    private volatile @Nullable LocalMember calls;
     private @Nullable Server server;
 
     private PeerServer(Member self, Executor executor) {
@@ -55,7 +55,8 @@ public final class PeerServer implements AutoCloseable {
                 .permitKeepAliveWithoutCalls(true)
                 .intercept(new PeerGate(peers.errors, () -> peers.self, () -> peers.calls))
                 .intercept(new CallerCertificate(tls))
-                .addService(new PeerService(() -> peers.self, () -> peers.calls, peers.watchers, peers.errors, nanos))
+                .addService(new PeerService(() -> peers.self, () -> peers.calls, peers.watchers, peers.errors, nanos)
+                        .definition())
                 .build();
         try {
             built.start();
@@ -82,7 +83,7 @@ public final class PeerServer implements AutoCloseable {
     }
 
     private ClusterImage leadersImage() {
-        PeerCalls open = calls;
+        LocalMember open = calls;
         if (open == null) {
             throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/0", "The broker is starting. Try again.")
                     .asException();
@@ -100,7 +101,7 @@ public final class PeerServer implements AutoCloseable {
     }
 
     /** Answers all calls from now on. */
-    public void serve(PeerCalls answers) {
+    public void serve(LocalMember answers) {
         calls = answers;
     }
 

@@ -14,10 +14,10 @@ import io.millrace.replication.LogEnd;
 import io.millrace.replication.RaftVoter;
 
 /** Converts the status of a broker and its replicas to and from messages. Pure. */
-final class StatusCodec {
+public final class StatusCodec {
     private StatusCodec() {}
 
-    static StatusResponse encode(BrokerStatus status) {
+    public static StatusResponse encode(BrokerStatus status) {
         StatusResponse.Builder wire = StatusResponse.newBuilder()
                 .setIncarnation(status.incarnation())
                 .putAllMoveFailures(status.moveFailures())
@@ -91,7 +91,7 @@ final class StatusCodec {
                 new CopyState(wire.getCopying(), wire.getCopyFailure()));
     }
 
-    static ReplicaSeat seat(RaftVoter seat) {
+    public static ReplicaSeat seat(RaftVoter seat) {
         return ReplicaSeat.newBuilder()
                 .setBroker(seat.brokerId())
                 .setIncarnation(seat.incarnation())
@@ -100,7 +100,7 @@ final class StatusCodec {
                 .build();
     }
 
-    static RaftVoter voter(ReplicaSeat wire) {
+    public static RaftVoter voter(ReplicaSeat wire) {
         return new RaftVoter(wire.getBroker(), wire.getIncarnation(), wire.getHost(), wire.getRaftPort());
     }
 }

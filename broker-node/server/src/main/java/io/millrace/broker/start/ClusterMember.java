@@ -1,20 +1,16 @@
 package io.millrace.broker.start;
 
-import io.millrace.broker.clean.Erasures;
-import io.millrace.broker.clean.OwnErasures;
-import io.millrace.broker.cluster.AtLeader;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.copy.CopySources;
 import io.millrace.broker.copy.ReplicaCopies;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
-import io.millrace.broker.forward.Leaders;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.OpenShards;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.lifecycle.NamedThreads;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.member.ActiveMember;
@@ -24,9 +20,7 @@ import io.millrace.broker.member.PeerReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.MetadataChange;
-import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
-import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.repair.OtherReplicas;
@@ -46,13 +40,14 @@ import org.jspecify.annotations.Nullable;
 final class ClusterMember implements ClusterRole {
     private static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration HAND_OVER_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration ERASED_TIMEOUT = Duration.ofSeconds(5);
+
     private static final int PEER_THREADS = 16;
 
     private final Host host;
     private final Membership membership;
     private final OwnReplicas own;
     private final ReplicaCopies copies;
+    private final LeaderClient leaders;
 
     /** Set by {@link #activate}. Storage maintenance and the core run before that, and use it through this role. */
     private volatile @Nullable ActiveMember active;
@@ -62,6 +57,7 @@ final class ClusterMember implements ClusterRole {
         this.membership = membership;
         this.own = own;
         this.copies = copies;
+        this.leaders = LeaderClient.inCluster(host.brokerId(), membership.leaders(), membership.peers(), host.nanos());
     }
 
     static ClusterMember join(Host host, ShardOpening opening) {
@@ -138,13 +134,7 @@ final class ClusterMember implements ClusterRole {
     @Override
     public MetadataShard metadata() {
         return MetadataShard.inCluster(
-                host.view(),
-                this::changeAsLeader,
-                host.brokerId(),
-                new AtLeader(membership.leaders(), host.nanos()),
-                membership.peers(),
-                CoreParts.METADATA_TIMEOUT,
-                host.nanos());
+                host.view(), this::changeAsLeader, leaders, CoreParts.METADATA_TIMEOUT, host.nanos());
     }
 
     private MetadataChange changeAsLeader(MetadataEntry.Builder entry) {
@@ -157,14 +147,8 @@ final class ClusterMember implements ClusterRole {
     }
 
     @Override
-    public ShardCommands commands(Partitions partitions) {
-        return ShardCommands.inCluster(
-                partitions,
-                host.config().limits().groups(),
-                host.nanos(),
-                host.brokerId(),
-                new AtLeader(membership.leaders(), host.nanos()),
-                membership.peers());
+    public LeaderClient leaders() {
+        return leaders;
     }
 
     @Override
@@ -179,17 +163,18 @@ final class ClusterMember implements ClusterRole {
     }
 
     @Override
-    public Erasures.Replicas erasures(OwnErasures local) {
-        return (broker, shard) -> broker == host.brokerId()
-                ? local.erasedTo(shard)
-                : membership.peers().erasedTo(broker, shard, host.nanos().getAsLong() + ERASED_TIMEOUT.toNanos());
-    }
-
-    @Override
     public Active activate(CoreParts built) {
         Core core = built.core();
         StartedParts parts = host.parts();
-        Forwarding forwarding = parts.add("forwarding", forwarding(core.partitions()));
+        Forwarding forwarding = parts.add(
+                "forwarding",
+                new Forwarding(
+                        host.brokerId(),
+                        core.partitions(),
+                        host.config().limits(),
+                        membership.tls(),
+                        membership.silentBrokers(),
+                        host.nanos()));
         BrokerMetrics.forwarded(host.metrics(), forwarding.traffic());
         ExecutorService requests = parts.pool("peer-asks", PEER_THREADS);
         ScheduledExecutorService checks = parts.timers("looks");
@@ -201,8 +186,7 @@ final class ClusterMember implements ClusterRole {
                         copies,
                         host.view(),
                         core.metadata(),
-                        built.commands(),
-                        core.groups().led(),
+                        leaders,
                         built.replicaCheck(),
                         host.nanos(),
                         requests));
@@ -213,28 +197,10 @@ final class ClusterMember implements ClusterRole {
         member.metadataAdvanced();
         member.start(checks, core.appends().space()::isFull);
         BrokerMetrics.members(host.metrics(), membership, own.shards());
-        return new Running(member, core.metadata(), forwarding, membership.silentBrokers(), parts);
+        return new Running(member, core.metadata(), forwarding, parts);
     }
 
-    private Forwarding forwarding(Partitions partitions) {
-        BrokerConfig.Limits limits = host.config().limits();
-        Leaders leaders = new Leaders(
-                host.brokerId(),
-                partitions,
-                Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()),
-                limits.maxCallsPerConnection(),
-                membership.tls(),
-                null);
-        membership.silentBrokers().listen(leaders::silent);
-        return new Forwarding(host.brokerId(), leaders, host.nanos());
-    }
-
-    private record Running(
-            ActiveMember member,
-            MetadataShard metadata,
-            Forwarding forwarding,
-            SilentBrokers silentBrokers,
-            StartedParts parts)
+    private record Running(ActiveMember member, MetadataShard metadata, Forwarding forwarding, StartedParts parts)
             implements Active {
         @Override
         public ClusterHealth health() {

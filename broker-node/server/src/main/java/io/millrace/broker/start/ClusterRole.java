@@ -1,18 +1,14 @@
 package io.millrace.broker.start;
 
-import io.millrace.broker.clean.Erasures;
-import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
-import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
-import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.repair.OtherReplicas;
@@ -60,13 +56,11 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
 
     MetadataShard metadata();
 
-    ShardCommands commands(Partitions partitions);
+    /** Returns the same client on each call. */
+    LeaderClient leaders();
 
     /** Returns the check of any broker's replicas, given that of this broker's. */
     Verification.Replicas replicaChecks(ReplicaCheck local);
-
-    /** Returns the progress of erasures on any broker, given that on this broker. */
-    Erasures.Replicas erasures(OwnErasures local);
 
     /** Starts the role's work. A standalone broker blocks until it leads its shards. */
     Active activate(CoreParts core);
@@ -78,8 +72,6 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
         /** Returns the forwarding of client calls to other brokers; null for a standalone broker. */
         @Nullable
         Forwarding forwarding();
-
-        SilentBrokers silentBrokers();
 
         /** Whether the replica of this shard can serve. */
         boolean isReady(int shard);

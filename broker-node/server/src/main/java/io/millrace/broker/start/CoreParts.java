@@ -11,6 +11,7 @@ import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.group.GroupCore;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.lifecycle.Changes;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.login.PasswordChecks;
@@ -54,7 +55,7 @@ import java.util.function.LongSupplier;
  */
 public record CoreParts(
         Core core,
-        ShardCommands commands,
+        LeaderClient leaders,
         ReplicaCheck replicaCheck,
         ExecutorService calls,
         ExecutorService readers,
@@ -92,7 +93,8 @@ public record CoreParts(
         Admission admission = admission(host, timers);
         Partitions partitions = new Partitions(view::image, shards::shard, role.routes());
         MetadataShard shared = role.metadata();
-        ShardCommands toShards = role.commands(partitions);
+        ShardCommands toShards =
+                new ShardCommands(partitions, host.config().limits().groups(), role.leaders(), nanos);
         Topics topics = new Topics(
                 shared,
                 partitions,
@@ -136,7 +138,7 @@ public record CoreParts(
         QueueDispatch dispatch = QueueDispatch.start(
                 partitions, new CoordinatorThread(queueThread, environment.time(), nanos), localShards, loader);
         ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
-        OwnErasures erasures = new OwnErasures(shards, nanos);
+        new OwnErasures(shards, nanos).register(role.leaders());
         Authentication authentication = Authentication.build(host, shared, passwords, timers);
         Core core = new Core(
                 shared,
@@ -159,12 +161,12 @@ public record CoreParts(
                 admission,
                 new Verification(
                         view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
-                new Erasures(view::image, toShards, erasures, role.erasures(erasures), environment.time(), nanos),
+                new Erasures(view::image, toShards, environment.time(), nanos),
                 authentication.logins(),
                 authentication.clientLogins(),
                 authentication.unready());
         BrokerMetrics.core(metrics, core, role.own());
-        return new CoreParts(core, toShards, replicaCheck, calls, readers, timers);
+        return new CoreParts(core, role.leaders(), replicaCheck, calls, readers, timers);
     }
 
     /** Advances the shard time after a period in which no broker ran. */

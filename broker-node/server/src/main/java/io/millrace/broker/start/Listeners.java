@@ -170,7 +170,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         BrokerConfig config = Security.resolved(host.config(), host.tls().level());
         FrontEndContext context = new FrontEndContext(
                 active.health(),
-                active.silentBrokers(),
+                built.leaders(),
+                active.forwarding(),
                 host.metrics(),
                 host.tls(),
                 host::connectionLimit,

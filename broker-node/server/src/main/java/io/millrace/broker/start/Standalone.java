@@ -1,19 +1,15 @@
 package io.millrace.broker.start;
 
-import io.millrace.broker.clean.Erasures;
-import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
-import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
-import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.CopyState;
 import io.millrace.broker.repair.OtherReplicas;
@@ -36,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param metadataLed gets a permit at each change of the metadata's leadership
  */
-record Standalone(Host host, OwnReplicas own, Semaphore metadataLed) implements ClusterRole {
+record Standalone(Host host, OwnReplicas own, LeaderClient leaders, Semaphore metadataLed) implements ClusterRole {
     static Standalone open(Host host, ShardOpening opening) {
         Semaphore metadataLed = new Semaphore(0);
         host.changes().onLeadership((shard, leadership) -> {
@@ -46,7 +42,11 @@ record Standalone(Host host, OwnReplicas own, Semaphore metadataLed) implements 
         });
         NavigableSet<Integer> ids = new TreeSet<>();
         IntStream.rangeClosed(0, host.directory().identity().dataShards()).forEach(ids::add);
-        return new Standalone(host, opening.own(opening.open(ids, null), shard -> CopyState.NONE), metadataLed);
+        return new Standalone(
+                host,
+                opening.own(opening.open(ids, null), shard -> CopyState.NONE),
+                LeaderClient.standalone(host.nanos()),
+                metadataLed);
     }
 
     @Override
@@ -89,18 +89,8 @@ record Standalone(Host host, OwnReplicas own, Semaphore metadataLed) implements 
     }
 
     @Override
-    public ShardCommands commands(Partitions partitions) {
-        return ShardCommands.alone(partitions, host.config().limits().groups(), host.nanos());
-    }
-
-    @Override
     public Verification.Replicas replicaChecks(ReplicaCheck local) {
         return (broker, request, sink) -> local.run(request, sink);
-    }
-
-    @Override
-    public Erasures.Replicas erasures(OwnErasures local) {
-        return (broker, shard) -> local.erasedTo(shard);
     }
 
     @Override
@@ -112,11 +102,10 @@ record Standalone(Host host, OwnReplicas own, Semaphore metadataLed) implements 
                         host.directory().identity().clusterId(),
                         host.brokerId(),
                         own.shards().ids());
-        return new Running(host.brokerId(), own, metadata, new SilentBrokers(core.calls()));
+        return new Running(host.brokerId(), own, metadata);
     }
 
-    private record Running(int self, OwnReplicas own, MetadataShard metadata, SilentBrokers silentBrokers)
-            implements Active {
+    private record Running(int self, OwnReplicas own, MetadataShard metadata) implements Active {
         @Override
         public ClusterHealth health() {
             return new SingleBrokerHealth(self, own);

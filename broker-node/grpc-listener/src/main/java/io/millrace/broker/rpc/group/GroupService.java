@@ -8,7 +8,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.forward.Forwarding;
-import io.millrace.broker.forward.HomeCalls;
 import io.millrace.broker.group.Explainer;
 import io.millrace.broker.group.Explanation;
 import io.millrace.broker.group.GroupAdmin;
@@ -94,7 +93,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
 
     @Override
     public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> responses) {
-        HomeCalls others = others();
+        Forwarding others = others();
         JoinStream stream = new JoinStream(
                 groups.coordinator(),
                 partitions,
@@ -113,15 +112,15 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
      * Returns the way to other coordinators, if the client can reach only this broker. Null: the client contacts the
      * leader itself.
      */
-    private @Nullable HomeCalls others() {
+    private @Nullable Forwarding others() {
         Forwarding passing = forwarding;
-        return passing != null && ForwardMark.isOnCurrentCall() ? passing.home() : null;
+        return passing != null && ForwardMark.isOnCurrentCall() ? passing : null;
     }
 
     /** Answers a call at the group's coordinator; {@code here} answers if that is this broker. */
     private <Q, A> void answer(
             StreamObserver<A> responses, String group, MethodDescriptor<Q, A> method, Q request, Function<Q, A> here) {
-        HomeCalls others = others();
+        Forwarding others = others();
         Unary.answer(
                 responses,
                 others == null ? errors : errors.withoutLeaders(),
@@ -152,18 +151,18 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
         ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder();
         groups.look().ledHere(Callers.current(), deadlines.ofCall()).forEach(one -> response.addGroups(summary(one)));
         if (forwarding != null && !request.getCoordinatedHere()) {
-            addOthers(response, forwarding.home());
+            addOthers(response, forwarding);
         }
         return response.build();
     }
 
-    private void addOthers(ListGroupsResponse.Builder response, HomeCalls home) {
+    private void addOthers(ListGroupsResponse.Builder response, Forwarding home) {
         ListGroupsRequest request =
                 ListGroupsRequest.newBuilder().setCoordinatedHere(true).build();
         for (int broker : home.others()) {
             try {
                 response.addAllGroups(
-                        home.ask(broker, GroupServiceGrpc.getListGroupsMethod(), request, deadlines.ofCall())
+                        home.callBroker(broker, GroupServiceGrpc.getListGroupsMethod(), request, deadlines.ofCall())
                                 .getGroupsList());
             } catch (FaultException e) {
                 response.addProblems("Failed to list the groups on broker " + broker + ": "

@@ -5,7 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.forward.HomeCalls;
+import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.StreamRelay;
 import io.millrace.broker.group.GroupCoordinator;
 import io.millrace.broker.group.MemberListener;
@@ -46,7 +46,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
 
     private final GroupCoordinator coordinator;
     private final Partitions partitions;
-    private final @Nullable HomeCalls others;
+    private final @Nullable Forwarding others;
     private final GroupWire wire;
     private final Deadlines deadlines;
     private final InstantSource wallClock;
@@ -70,7 +70,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
     JoinStream(
             GroupCoordinator coordinator,
             Partitions partitions,
-            @Nullable HomeCalls others,
+            @Nullable Forwarding others,
             GroupWire wire,
             Errors errors,
             Deadlines deadlines,

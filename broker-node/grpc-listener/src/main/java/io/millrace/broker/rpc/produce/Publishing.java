@@ -80,13 +80,12 @@ public record Publishing(
         if (others == null) {
             return response(jointly.publish(caller, wanted, deadlineNanos));
         }
-        return others.home()
-                .callShard(
-                        jointly.shard(caller, wanted),
-                        ProduceServiceGrpc.getPublishMethod(),
-                        request,
-                        deadlineNanos,
-                        same -> response(jointly.publish(caller, wanted, deadlineNanos)));
+        return others.callShard(
+                jointly.shard(caller, wanted),
+                ProduceServiceGrpc.getPublishMethod(),
+                request,
+                deadlineNanos,
+                same -> response(jointly.publish(caller, wanted, deadlineNanos)));
     }
 
     private static JointRequest joint(PublishRequest request) {

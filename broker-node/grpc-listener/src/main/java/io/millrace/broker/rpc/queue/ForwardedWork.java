@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
-import io.millrace.broker.forward.HomeCalls;
+import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.StreamRelay;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.RelayMemory;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * large messages.
  */
 final class ForwardedWork extends DeliveryStream implements StreamRelay.Back<WorkResponse> {
-    private final HomeCalls others;
+    private final Forwarding others;
     private final int broker;
     private final RelayMemory memory = new RelayMemory(newWindow(Lane.SOCKET), this::reserved);
 
@@ -42,7 +42,7 @@ final class ForwardedWork extends DeliveryStream implements StreamRelay.Back<Wor
     private volatile @Nullable StreamRelay<WorkRequest, WorkResponse> relay;
 
     ForwardedWork(
-            HomeCalls others,
+            Forwarding others,
             int broker,
             Admission admission,
             Errors errors,

@@ -455,12 +455,11 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     public StreamObserver<WorkRequest> work(StreamObserver<WorkResponse> responses) {
         var call = (ServerCallStreamObserver<WorkResponse>) responses;
         OptionalInt broker = ForwardMark.brokerOfCurrentCall();
-        ClientStream<WorkRequest, WorkResponse> stream = forwarding != null
-                        && broker.isPresent()
-                        && !forwarding.isSelf(broker.getAsInt())
-                ? new ForwardedWork(
-                        forwarding.home(), broker.getAsInt(), queues.loader().admission(), errors, gate, call)
-                : new WorkStream(queues, new QueueLeaders(partitions), errors, gate, random, call);
+        ClientStream<WorkRequest, WorkResponse> stream =
+                forwarding != null && broker.isPresent() && !forwarding.isSelf(broker.getAsInt())
+                        ? new ForwardedWork(
+                                forwarding, broker.getAsInt(), queues.loader().admission(), errors, gate, call)
+                        : new WorkStream(queues, new QueueLeaders(partitions), errors, gate, random, call);
         stream.begin();
         return stream;
     }

@@ -4,7 +4,7 @@ import io.millrace.broker.access.Rule;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
-import io.millrace.broker.cluster.AtLeader;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -15,14 +15,15 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.routing.MetadataChange;
-import io.millrace.broker.metadata.routing.RemoteShards;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.Bind;
+import io.millrace.internal.v1.ChangeMetadataRequest;
 import io.millrace.internal.v1.FormCluster;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.PlaceShard;
 import io.millrace.internal.v1.PutExchange;
 import io.millrace.internal.v1.PutNamespace;
@@ -93,24 +94,23 @@ public final class MetadataShard {
      * Returns the metadata of a member of a cluster.
      *
      * @param local makes a change where this broker leads
-     * @param self id of this broker
      */
     public static MetadataShard inCluster(
-            MetadataView view,
-            LocalChanges local,
-            int self,
-            AtLeader atLeader,
-            RemoteShards remote,
-            Duration timeout,
-            LongSupplier nanos) {
+            MetadataView view, LocalChanges local, LeaderClient leaders, Duration timeout, LongSupplier nanos) {
         return new MetadataShard(
                 view,
-                (entry, deadline) -> atLeader.call(
+                (entry, deadline) -> leaders.call(
                         ShardEntry.METADATA_SHARD,
-                        deadline,
-                        isFirst(entry) ? Math.min(deadline, nanos.getAsLong() + SEARCH_NANOS) : deadline,
-                        leader ->
-                                leader == self ? local.change(entry) : remote.change(leader, entry.build(), deadline)),
+                        leaders.failover(deadline)
+                                .withSearchDeadline(isFirst(entry) ? nanos.getAsLong() + SEARCH_NANOS : deadline),
+                        () -> local.change(entry),
+                        (broker, attemptDeadline) -> MetadataChange.decode(leaders.callBroker(
+                                broker,
+                                PeerServiceGrpc.getChangeMetadataMethod(),
+                                ChangeMetadataRequest.newBuilder()
+                                        .setEntry(entry)
+                                        .build(),
+                                attemptDeadline))),
                 timeout,
                 nanos);
     }

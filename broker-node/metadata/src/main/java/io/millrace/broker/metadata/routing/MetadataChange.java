@@ -1,6 +1,8 @@
 package io.millrace.broker.metadata.routing;
 
 import io.millrace.error.Fault;
+import io.millrace.error.FaultCodec;
+import io.millrace.internal.v1.ChangeMetadataResponse;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,5 +20,26 @@ public record MetadataChange(long version, long producerIds, List<Optional<Fault
 
     public MetadataChange(long version, long producerIds) {
         this(version, producerIds, List.of());
+    }
+
+    public static MetadataChange decode(ChangeMetadataResponse response) {
+        return new MetadataChange(
+                response.getVersion(),
+                response.getProducerIds(),
+                response.getOutcomesList().stream()
+                        .map(one -> one.hasRefusal()
+                                ? Optional.of(FaultCodec.decode(one.getRefusal()))
+                                : Optional.<Fault>empty())
+                        .toList());
+    }
+
+    public ChangeMetadataResponse encode(FaultCodec faults) {
+        ChangeMetadataResponse.Builder response =
+                ChangeMetadataResponse.newBuilder().setVersion(version).setProducerIds(producerIds);
+        for (Optional<Fault> refusal : refusals) {
+            var outcome = response.addOutcomesBuilder();
+            refusal.ifPresent(fault -> outcome.setRefusal(faults.encode(fault)));
+        }
+        return response.build();
     }
 }

@@ -1,15 +1,32 @@
 package io.millrace.broker.metadata.routing;
 
-import io.millrace.broker.cluster.AtLeader;
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.PeerHandlers;
+import io.millrace.broker.leader.RetryPolicy;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.replication.clean.Erasure;
+import io.millrace.internal.v1.BoundsRequest;
+import io.millrace.internal.v1.BoundsResponse;
+import io.millrace.internal.v1.DropTopicsRequest;
+import io.millrace.internal.v1.DropTopicsResponse;
+import io.millrace.internal.v1.ExecuteRequest;
+import io.millrace.internal.v1.ExecuteResponse;
+import io.millrace.internal.v1.FindGroupRequest;
+import io.millrace.internal.v1.FindGroupResponse;
+import io.millrace.internal.v1.PartitionBounds;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.RetentionOutlook;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
-import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.command.CommandTypes;
+import io.millrace.replication.state.expiry.Pin;
 import io.millrace.replication.state.row.MembersRow;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,10 +36,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,72 +48,107 @@ public final class ShardCommands {
     /** The maximum number of topics of {@link #dropTopics}. */
     public static final int MAX_DROPPED_TOPICS = 100;
 
-    /** Timeout of one attempt. A leader that does not answer must not use up the time that the next leader needs. */
-    private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(5);
-
     private final Partitions partitions;
+    private final LeaderClient leaders;
     private final LongSupplier nanos;
     private final GroupLimit groupLimit;
-    private final @Nullable Cluster cluster;
 
-    /** The cluster that this broker is a member of; {@code self}: the id of this broker. */
-    private record Cluster(int self, AtLeader atLeader, RemoteShards remote) {}
-
-    private ShardCommands(Partitions partitions, LongSupplier nanos, int maxGroups, @Nullable Cluster cluster) {
+    /**
+     * Creates the commands, and registers the handlers of their calls.
+     *
+     * @param maxGroups maximum number of groups in the cluster
+     */
+    public ShardCommands(Partitions partitions, int maxGroups, LeaderClient leaders, LongSupplier nanos) {
         this.partitions = partitions;
+        this.leaders = leaders;
         this.nanos = nanos;
         this.groupLimit = new GroupLimit(maxGroups, nanos);
-        this.cluster = cluster;
+        PeerHandlers handlers = leaders.handlers();
+        handlers.register(
+                PeerServiceGrpc.getExecuteMethod(),
+                (request, deadline) -> handleExecute(request.getShard(), decode(request), deadline));
+        handlers.register(PeerServiceGrpc.getDropTopicsMethod(), this::handleDropTopics);
+        handlers.register(PeerServiceGrpc.getFindGroupMethod(), (request, deadline) -> handleFindGroup(request));
+        handlers.register(PeerServiceGrpc.getBoundsMethod(), (request, deadline) -> handleBounds(request));
     }
 
-    /**
-     * Returns the commands of a standalone broker.
-     *
-     * @param maxGroups maximum number of groups in the cluster
-     */
-    public static ShardCommands alone(Partitions partitions, int maxGroups, LongSupplier nanos) {
-        return new ShardCommands(partitions, nanos, maxGroups, null);
-    }
-
-    /**
-     * Returns the commands of a member of a cluster.
-     *
-     * @param maxGroups maximum number of groups in the cluster
-     * @param self id of this broker
-     */
-    public static ShardCommands inCluster(
-            Partitions partitions,
-            int maxGroups,
-            LongSupplier nanos,
-            int self,
-            AtLeader atLeader,
-            RemoteShards remote) {
-        return new ShardCommands(partitions, nanos, maxGroups, new Cluster(self, atLeader, remote));
+    public LeaderClient leaders() {
+        return leaders;
     }
 
     public GroupLimit groupLimit() {
         return groupLimit;
     }
 
-    /** Makes a call to the leader of a shard. A standalone broker leads all shards. */
-    private <A extends @Nullable Object> A atLeader(
-            int shard, long deadlineNanos, Supplier<A> here, BiFunction<RemoteShards, Integer, A> there) {
-        Cluster known = cluster;
-        return known == null
-                ? here.get()
-                : known.atLeader.call(
-                        shard,
-                        deadlineNanos,
-                        leader -> leader == known.self ? here.get() : there.apply(known.remote, leader));
+    private RetryPolicy failover(long deadlineNanos) {
+        return leaders.failover(deadlineNanos).withShortAttempts();
     }
 
     public <R extends CommandResult> R execute(
             int shard, ShardCommand<R> command, String resource, long deadlineNanos) {
-        return atLeader(
+        return leaders.call(
                 shard,
-                deadlineNanos,
+                failover(deadlineNanos),
                 () -> here(shard, command, resource, deadlineNanos),
-                (others, leader) -> others.execute(leader, shard, command, attempt(deadlineNanos)));
+                (broker, deadline) -> {
+                    ExecuteRequest request = ExecuteRequest.newBuilder()
+                            .setShard(shard)
+                            .setCommand(CommandTypes.encode(command))
+                            .build();
+                    return CommandTypes.decodeResult(
+                            command, leaders.callBroker(broker, PeerServiceGrpc.getExecuteMethod(), request, deadline));
+                });
+    }
+
+    /** Executes commands in their order, and throws the first refusal. They share one log entry if this broker leads. */
+    public void executeAll(int shard, List<ShardCommand<?>> commands, long deadlineNanos) {
+        String resource = "shard/" + shard;
+        var unused = leaders.call(
+                shard,
+                leaders.failover(deadlineNanos),
+                () -> executeTogether(shard, commands, deadlineNanos),
+                (broker, deadline) -> commands.stream()
+                        .<CommandResult>map(command -> execute(shard, command, resource, deadline))
+                        .toList());
+    }
+
+    private List<CommandResult> executeTogether(int shard, List<ShardCommand<?>> commands, long deadlineNanos) {
+        String resource = "shard/" + shard;
+        List<CommandResult> results = new ArrayList<>();
+        for (CompletableFuture<CommandResult> proposed :
+                partitions.shard(shard).executeTogether(commands, deadlineNanos)) {
+            CommandResult result = Waiting.await(proposed, resource, deadlineNanos, nanos);
+            if (result instanceof CommandResult.Refused refused) {
+                throw refused.fault(resource).asException();
+            }
+            results.add(result);
+        }
+        return results;
+    }
+
+    private static ShardCommand<?> decode(ExecuteRequest request) {
+        try {
+            return CommandTypes.decode(request.getCommand());
+        } catch (UnknownEntryException | IllegalArgumentException e) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            "shard/" + request.getShard(),
+                            "The leader cannot decode the command (" + e.getMessage() + "). Upgrade that broker.")
+                    .asException();
+        }
+    }
+
+    private <R extends CommandResult> ExecuteResponse handleExecute(
+            int shard, ShardCommand<R> command, long deadlineNanos) {
+        String resource = "shard/" + shard;
+        if (!CommandTypes.isForwardable(command)) {
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            resource,
+                            "This command cannot be forwarded. The client must send it to the shard's leader.")
+                    .asException();
+        }
+        return CommandTypes.encodeResult(command, here(shard, command, resource, deadlineNanos));
     }
 
     /** Executes a command on this broker, which leads the shard. */
@@ -112,26 +162,60 @@ public final class ShardCommands {
     }
 
     /**
-     * Deletes the partitions of topics in a shard, as far as one log entry can. Needs formats 3.
+     * Deletes the partitions of topics in a shard, as far as one log entry can.
      *
      * @return the topics that have more rows
      */
     public List<UUID> dropTopics(int shard, List<UUID> topics, long deadlineNanos) {
-        return atLeader(
+        return leaders.call(
                 shard,
-                deadlineNanos,
+                failover(deadlineNanos),
                 () -> dropTopicsHere(shard, topics, deadlineNanos),
-                (others, leader) -> others.dropTopics(leader, shard, topics, attempt(deadlineNanos)));
+                (broker, deadline) -> partitions.image().formats() < Formats.THIRD
+                        ? dropEach(shard, topics, deadlineNanos)
+                        : dropTopicsAt(broker, shard, topics, deadline));
+    }
+
+    private List<UUID> dropTopicsAt(int broker, int shard, List<UUID> topics, long deadlineNanos) {
+        DropTopicsRequest request = DropTopicsRequest.newBuilder()
+                .setShard(shard)
+                .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
+                .build();
+        return leaders
+                .callBroker(broker, PeerServiceGrpc.getDropTopicsMethod(), request, deadlineNanos)
+                .getUnfinishedIdsList()
+                .stream()
+                .map(IdBytes::id)
+                .toList();
+    }
+
+    /** Sends one command for each topic, since a leader may lack the DropTopics call before formats 3. */
+    private List<UUID> dropEach(int shard, List<UUID> topics, long deadlineNanos) {
+        var results = Parallel.each(
+                topics, id -> execute(shard, new ShardCommand.DropPartitions(id), "shard/" + shard, deadlineNanos));
+        return IntStream.range(0, topics.size())
+                .filter(i -> results.get(i).get().more())
+                .mapToObj(topics::get)
+                .toList();
+    }
+
+    private DropTopicsResponse handleDropTopics(DropTopicsRequest request, long deadlineNanos) {
+        List<UUID> topics = request.getTopicIdsList().stream().map(IdBytes::id).toList();
+        DropTopicsResponse.Builder response = DropTopicsResponse.newBuilder();
+        dropTopicsHere(request.getShard(), topics, deadlineNanos)
+                .forEach(id -> response.addUnfinishedIds(IdBytes.of(id)));
+        return response.build();
     }
 
     /** As {@link #dropTopics}, on this broker, which leads the shard. */
-    public List<UUID> dropTopicsHere(int shard, List<UUID> topics, long deadlineNanos) {
+    private List<UUID> dropTopicsHere(int shard, List<UUID> topics, long deadlineNanos) {
         String resource = "shard/" + shard;
         if (topics.isEmpty() || topics.size() > MAX_DROPPED_TOPICS) {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
                             resource,
-                            "One call deletes 1 to " + MAX_DROPPED_TOPICS + " topics, not " + topics.size() + ".")
+                            "A request must delete 1 to " + MAX_DROPPED_TOPICS + " topics, but this one has "
+                                    + topics.size() + ".")
                     .asException();
         }
         int rows = ShardCommand.DropPartitions.ROWS_AT_ONCE / topics.size();
@@ -152,24 +236,41 @@ public final class ShardCommands {
     /** Returns a group as the leader of its home shard knows it; null: there is none of that name. */
     @Nullable
     FoundGroup findGroup(int shard, String name, long deadlineNanos) {
-        return atLeader(
-                shard,
-                deadlineNanos,
-                () -> groupHere(shard, name),
-                (others, leader) -> others.findGroup(leader, shard, name, attempt(deadlineNanos)));
+        FindGroupRequest request =
+                FindGroupRequest.newBuilder().setShard(shard).setName(name).build();
+        FindGroupResponse response =
+                leaders.call(shard, failover(deadlineNanos), PeerServiceGrpc.getFindGroupMethod(), request);
+        return response.getGroupId().isEmpty()
+                ? null
+                : new FoundGroup(IdBytes.id(response.getGroupId()), response.getHasMembers());
+    }
+
+    private FindGroupResponse handleFindGroup(FindGroupRequest request) {
+        Shard home = partitions.shard(request.getShard());
+        Group group = home.groups().get(request.getName());
+        if (group == null || group.state() != Group.State.LIVE) {
+            return FindGroupResponse.getDefaultInstance();
+        }
+        return FindGroupResponse.newBuilder()
+                .setGroupId(IdBytes.of(group.id()))
+                .setHasMembers(hasClassicMembers(home, group)
+                        || home.groups().owners(group.id()).stream().anyMatch(one -> one.owner() != null))
+                .build();
     }
 
     /** Returns the offsets and sizes of some of a topic's partitions, by number, from the leaders of their shards. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
         Map<Integer, Bounds> all = new HashMap<>();
         for (int shard : shards(topic, wanted)) {
-            atLeader(
-                            shard,
-                            deadlineNanos,
-                            () -> boundsHere(shard, topic.id(), wanted),
-                            (others, leader) ->
-                                    others.bounds(leader, shard, topic.id(), wanted, attempt(deadlineNanos)))
-                    .forEach(one -> all.put(one.partition(), one));
+            BoundsRequest request = BoundsRequest.newBuilder()
+                    .setShard(shard)
+                    .setTopicId(IdBytes.of(topic.id()))
+                    .setFrom(wanted.from())
+                    .setTo(wanted.to())
+                    .build();
+            leaders.call(shard, failover(deadlineNanos), PeerServiceGrpc.getBoundsMethod(), request)
+                    .getPartitionsList()
+                    .forEach(one -> all.put(one.getNumber(), decode(one)));
         }
         return all;
     }
@@ -180,30 +281,41 @@ public final class ShardCommands {
         return shards;
     }
 
-    /** Returns the offsets and sizes from this broker, which leads the shard. */
-    public List<Bounds> boundsHere(int shard, UUID topic, Numbers wanted) {
-        Shard led = partitions.shard(shard);
-        return led.partitions(topic, wanted::contains).stream()
-                .map(status -> new Bounds(
-                        status.id().number(),
-                        led.starts().first(status.id()),
-                        status.logEnd(),
-                        status.records(),
-                        status.bytes(),
-                        led.starts().outlook(status.id())))
+    private static Bounds decode(PartitionBounds wire) {
+        List<Pin> pins = wire.getPinsList().stream()
+                .map(pin -> new Pin(IdBytes.id(pin.getGroupId()), pin.getOffset()))
                 .toList();
+        return new Bounds(
+                wire.getNumber(),
+                wire.getLogStart(),
+                wire.getLogEnd(),
+                wire.getRecords(),
+                wire.getBytes(),
+                new RetentionOutlook(wire.getOldestMillis(), wire.getExpiresMillis(), pins));
     }
 
-    /** Returns a group from this broker, which leads the home shard. */
-    public @Nullable FoundGroup groupHere(int shard, String name) {
-        Shard home = partitions.shard(shard);
-        Group group = home.groups().get(name);
-        return group == null || group.state() != Group.State.LIVE
-                ? null
-                : new FoundGroup(
-                        group.id(),
-                        hasClassicMembers(home, group)
-                                || home.groups().owners(group.id()).stream().anyMatch(one -> one.owner() != null));
+    private BoundsResponse handleBounds(BoundsRequest request) {
+        UUID topic = IdBytes.requested(request.getTopicId());
+        Numbers wanted = request.getTo() == 0 ? Numbers.ALL : new Numbers(request.getFrom(), request.getTo());
+        Shard led = partitions.shard(request.getShard());
+        BoundsResponse.Builder response = BoundsResponse.newBuilder();
+        for (PartitionStatus status : led.partitions(topic, wanted::contains)) {
+            RetentionOutlook retention = led.starts().outlook(status.id());
+            PartitionBounds.Builder bounds = response.addPartitionsBuilder()
+                    .setNumber(status.id().number())
+                    .setLogStart(led.starts().first(status.id()))
+                    .setLogEnd(status.logEnd())
+                    .setRecords(status.records())
+                    .setBytes(status.bytes())
+                    .setOldestMillis(retention.oldestMillis())
+                    .setExpiresMillis(retention.expiresMillis());
+            retention
+                    .pins()
+                    .forEach(pin -> bounds.addPinsBuilder()
+                            .setGroupId(IdBytes.of(pin.group()))
+                            .setOffset(pin.offset()));
+        }
+        return response.build();
     }
 
     /** Whether a group has members that assign the partitions themselves, as in Kafka's classic protocol. */
@@ -211,47 +323,5 @@ public final class ShardCommands {
         MembersRow.Stored members =
                 group.kind() == Group.Kind.CLASSIC ? home.groups().members(group.id()) : null;
         return members != null && members.count() > 0;
-    }
-
-    /**
-     * Returns the positions of a group in a shard, from its leader.
-     *
-     * @param here returns them where this broker leads
-     */
-    public List<PositionStanding> positions(
-            int shard,
-            UUID group,
-            List<PositionOrder> orders,
-            long deadlineNanos,
-            Supplier<List<PositionStanding>> here) {
-        return atLeader(
-                shard,
-                deadlineNanos,
-                here,
-                (others, leader) -> others.positions(leader, shard, group, orders, attempt(deadlineNanos)));
-    }
-
-    /**
-     * Runs a step of an erasure, at the leader.
-     *
-     * @param here runs the step where this broker leads
-     */
-    public ErasedPart erase(
-            int shard,
-            PartitionId id,
-            Erasure.Target target,
-            long from,
-            long end,
-            long deadlineNanos,
-            Supplier<ErasedPart> here) {
-        return atLeader(
-                shard,
-                deadlineNanos,
-                here,
-                (others, leader) -> others.eraseStep(leader, shard, id, target, from, end, deadlineNanos));
-    }
-
-    private long attempt(long deadlineNanos) {
-        return Math.min(deadlineNanos, nanos.getAsLong() + ATTEMPT_NANOS);
     }
 }

@@ -1,16 +1,15 @@
-package io.millrace.broker.forward;
+package io.millrace.amqp.core;
 
 import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.millrace.broker.access.Access;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
-import io.millrace.broker.cluster.SilentBrokers;
-import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.forward.AppendRelay;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.forward.Origin;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -21,7 +20,6 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.WorkerListener;
-import io.millrace.broker.tls.PeerTls;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.v1.DescribeQueueRequest;
@@ -32,9 +30,6 @@ import io.millrace.v1.PurgeQueueRequest;
 import io.millrace.v1.QueuePartition;
 import io.millrace.v1.QueuePartitionReason;
 import io.millrace.v1.QueueServiceGrpc;
-import io.millrace.v1.WorkRequest;
-import io.millrace.v1.WorkResponse;
-import io.netty.channel.EventLoopGroup;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -42,53 +37,27 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The queues that other brokers lead, for front-ends whose clients reach only this broker. These queues have topics
- * with one partition. Thread safe.
+ * Translates operations on queues that other brokers lead into calls of their client API. These queues have topics with
+ * one partition. Thread safe.
  */
-public final class RemoteQueues implements AutoCloseable {
-    /** This broker leads the queue, or the leader is not known. */
-    public static final int HERE = Leaders.HERE;
-
-    private final Leaders leaders;
-    private final Outcomes outcomes;
-    private final HomeCalls calls;
-
-    /** The calls are those of this broker, which has checked the rights of its clients. */
-    private final Caller own;
-
+final class RemoteQueues {
+    private final Forwarding forwarding;
     private final Partitions partitions;
-    private final Traffic traffic = new Traffic();
-    private final LongSupplier nanos;
+
+    /** The calls are those of this broker, which has checked the permissions of its clients. */
+    private final Caller own;
 
     private final ReentrantLock lock = new ReentrantLock();
 
     @GuardedBy("lock")
     private final Map<Namespace, AppendRelay> appends = new HashMap<>();
 
-    /**
-     * @param self this broker
-     * @param loops the NIO event loops of the front-end, so that a forwarded message needs no other thread
-     */
-    public RemoteQueues(
-            int self,
-            Partitions partitions,
-            SilentBrokers silentBrokers,
-            BrokerConfig.Limits limits,
-            PeerTls tls,
-            EventLoopGroup loops,
-            Logins logins,
-            LongSupplier nanos) {
+    RemoteQueues(Forwarding forwarding, Partitions partitions, Logins logins) {
+        this.forwarding = forwarding.view();
         this.partitions = partitions;
-        this.nanos = nanos;
-        this.leaders =
-                new Leaders(self, partitions, limits.maxBatchBytes(), limits.maxCallsPerConnection(), tls, loops);
-        silentBrokers.listen(leaders::silent);
-        this.outcomes = new Outcomes(self);
-        this.calls = new HomeCalls(leaders, outcomes, traffic, nanos);
         this.own = logins.isPossible()
                 ? logins.checked(Access.LOCAL_ADMINISTRATOR, "", new Credential.Checked())
                 : Caller.anonymous("");
@@ -108,7 +77,7 @@ public final class RemoteQueues implements AutoCloseable {
             Map<Namespace, AppendRelay> ofDeleted = Maps.filterKeys(appends, known -> !existing.contains(known));
             ofDeleted.values().forEach(AppendRelay::end);
             ofDeleted.clear();
-            relay = within(namespace, () -> new AppendRelay(leaders, outcomes, traffic, () -> {}, nanos));
+            relay = within(namespace, () -> forwarding.appends(() -> {}));
             appends.put(namespace, relay);
         }
         return relay;
@@ -120,15 +89,17 @@ public final class RemoteQueues implements AutoCloseable {
      * @param pending unfinished messages, with those that workers have
      * @param consumers workers at all brokers that wait for messages
      */
-    public record Status(long pending, long leased, int consumers, QueueReason reason) {}
+    record Status(long pending, long leased, int consumers, QueueReason reason) {}
 
-    /** Returns the other broker that leads the queues of a topic, or {@link #HERE}. */
-    public int leader(Topic topic) {
-        return leaders.of(topic.id(), topic.qualifiedName(), 0);
+    /** Returns the other broker that leads the queues of a topic, or {@link Forwarding#HERE}. */
+    int leader(Topic topic) {
+        return partitions.image().topic(topic.id()) == null
+                ? Forwarding.HERE
+                : forwarding.leader(Partitions.shardOf(topic, 0));
     }
 
     /** Appends a batch at another broker. The future fails with a {@link FaultException}. */
-    public CompletableFuture<Void> append(int broker, Topic topic, ByteBuffer batch, long deadlineNanos) {
+    CompletableFuture<Void> append(int broker, Topic topic, ByteBuffer batch, long deadlineNanos) {
         ProducePart part = ProducePart.newBuilder()
                 .setTopicId(IdBytes.of(topic.id()))
                 .setTopic(topic.name())
@@ -148,29 +119,19 @@ public final class RemoteQueues implements AutoCloseable {
         });
     }
 
-    /**
-     * Adds a worker at another broker.
-     *
-     * @param id the same on each stream of the worker
-     * @param isPolling the worker only asks for single messages, and does not count as a consumer
-     * @param line called on network threads
-     */
-    public QueueDispatch.Session join(
-            int broker, QualifiedName queue, UUID id, boolean isPolling, WorkerListener line) {
-        ClientCall<WorkRequest, WorkResponse> call = leaders.stream(
-                broker,
-                QueueServiceGrpc.getWorkMethod(),
-                within(queue.namespace(), () -> Origin.with(Origin.current(), CallOptions.DEFAULT)));
-        return WorkRelay.begin(broker, call, outcomes, queue.name(), id, isPolling, line);
+    /** As {@link Forwarding#joinQueue}. */
+    QueueDispatch.Session join(int broker, QualifiedName queue, UUID id, boolean isPolling, WorkerListener listener) {
+        return within(queue.namespace(), () -> forwarding.joinQueue(broker, queue.name(), id, isPolling, listener));
     }
 
     /** Returns the state of a queue. Blocks for up to the deadline. */
-    public Status status(int broker, QualifiedName queue, long deadlineNanos) {
+    Status status(int broker, QualifiedName queue, long deadlineNanos) {
         return within(queue.namespace(), () -> describe(broker, queue.name(), deadlineNanos));
     }
 
     private Status describe(int broker, String queue, long deadlineNanos) {
-        QueuePartition partition = calls.ask(
+        QueuePartition partition = forwarding
+                .callBroker(
                         broker,
                         QueueServiceGrpc.getDescribeQueueMethod(),
                         DescribeQueueRequest.newBuilder().setQueue(queue).build(),
@@ -179,7 +140,8 @@ public final class RemoteQueues implements AutoCloseable {
         if (partition.hasError()) {
             throw FaultCodec.decode(partition.getError()).asException();
         }
-        QueuePartitionReason reason = calls.ask(
+        QueuePartitionReason reason = forwarding
+                .callBroker(
                         broker,
                         QueueServiceGrpc.getExplainQueueMethod(),
                         ExplainQueueRequest.newBuilder().setQueue(queue).build(),
@@ -194,19 +156,19 @@ public final class RemoteQueues implements AutoCloseable {
                 why);
     }
 
-    /** Closes the connections to the other brokers. */
-    @Override
-    public void close() {
-        leaders.close();
-    }
-
     /** Drops the messages that wait, and returns their number. Blocks for up to the deadline. */
-    public long purge(int broker, QualifiedName queue, long deadlineNanos) {
+    long purge(int broker, QualifiedName queue, long deadlineNanos) {
         PurgeQueueRequest request =
                 PurgeQueueRequest.newBuilder().setQueue(queue.name()).build();
         return within(
                 queue.namespace(),
-                () -> calls.ask(broker, QueueServiceGrpc.getPurgeQueueMethod(), request, deadlineNanos)
+                () -> forwarding
+                        .callBroker(broker, QueueServiceGrpc.getPurgeQueueMethod(), request, deadlineNanos)
                         .getMessages());
+    }
+
+    /** Ends all calls to other brokers. */
+    void close() {
+        forwarding.close();
     }
 }

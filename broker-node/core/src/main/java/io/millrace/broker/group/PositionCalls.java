@@ -1,6 +1,7 @@
-package io.millrace.broker.peer;
+package io.millrace.broker.group;
 
 import com.google.protobuf.ByteString;
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
@@ -8,6 +9,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.internal.v1.PartitionOfTopic;
+import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.PositionOrderKind;
 import io.millrace.internal.v1.PositionsRequest;
 import io.millrace.internal.v1.PositionsResponse;
@@ -17,16 +19,38 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Converts positions of groups, and orders for them, to and from messages between brokers. Immutable. */
-final class PositionCodec {
+/** The Positions call between brokers, which reads and changes a group's positions in one shard. Thread safe. */
+final class PositionCalls {
+    private final LeaderClient leaders;
+    private final LedPositions led;
     private final FaultCodec faults;
 
-    /** @param brokerId of the broker that answers */
-    PositionCodec(int brokerId) {
-        this.faults = new FaultCodec(brokerId);
+    /** Registers the handler of the call. */
+    PositionCalls(LeaderClient leaders, LedPositions led) {
+        this.leaders = leaders;
+        this.led = led;
+        this.faults = new FaultCodec(leaders.self());
+        leaders.handlers()
+                .register(
+                        PeerServiceGrpc.getPositionsMethod(),
+                        (request, deadline) -> encode(led.answer(
+                                request.getShard(),
+                                IdBytes.requested(request.getGroupId()),
+                                orders(request),
+                                deadline)));
     }
 
-    static PositionsRequest encode(int shard, UUID group, List<PositionOrder> orders) {
+    /** Runs {@link LedPositions#answer} at the leader of the shard. */
+    List<PositionStanding> call(int shard, UUID group, List<PositionOrder> orders, long deadlineNanos) {
+        return leaders.call(
+                shard,
+                leaders.failover(deadlineNanos).withShortAttempts(),
+                () -> led.answer(shard, group, orders, deadlineNanos),
+                (broker, deadline) -> decode(leaders.callBroker(
+                        broker, PeerServiceGrpc.getPositionsMethod(), encode(shard, group, orders), deadline)));
+    }
+
+    private static PositionsRequest encode(int shard, UUID group, List<PositionOrder> orders) {
         PositionsRequest.Builder request =
                 PositionsRequest.newBuilder().setShard(shard).setGroupId(IdBytes.of(group));
         for (PositionOrder order : orders) {
@@ -45,7 +69,7 @@ final class PositionCodec {
     }
 
     /** @throws io.millrace.error.FaultException INVALID_REQUEST */
-    static List<PositionOrder> orders(PositionsRequest request) {
+    private static List<PositionOrder> orders(PositionsRequest request) {
         return request.getOrdersList().stream()
                 .map(order -> new PositionOrder(
                         partition(order.getPartition()),
@@ -69,11 +93,14 @@ final class PositionCodec {
     }
 
     private static RuntimeException notUnderstood() {
-        return Fault.of(ErrorCode.INVALID_REQUEST, "", "The order is not understood: update this broker.")
+        return Fault.of(
+                        ErrorCode.INVALID_REQUEST,
+                        "",
+                        "The leader does not support this change of a position. Upgrade that broker.")
                 .asException();
     }
 
-    PositionsResponse encode(List<PositionStanding> standings) {
+    private PositionsResponse encode(List<PositionStanding> standings) {
         PositionsResponse.Builder response = PositionsResponse.newBuilder();
         for (PositionStanding one : standings) {
             response.addStandings(encode(one));
@@ -103,7 +130,7 @@ final class PositionCodec {
                         .build();
     }
 
-    static List<PositionStanding> decode(PositionsResponse response) {
+    private static List<PositionStanding> decode(PositionsResponse response) {
         return response.getStandingsList().stream()
                 .map(one -> one.hasError()
                         ? PositionStanding.failed(partition(one.getPartition()), FaultCodec.decode(one.getError()))

@@ -1,0 +1,34 @@
+package io.millrace.broker.leader;
+
+import io.grpc.MethodDescriptor;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * This broker's handlers for the unary calls of {@code peer.proto}. Each feature registers its own while the broker
+ * starts. A handler never forwards a call: on a broker that does not lead the shard, it fails with NOT_LEADER. Thread safe.
+ */
+public final class PeerHandlers {
+    private final Map<String, Handler<?, ?>> handlers = new ConcurrentHashMap<>();
+
+    /** Answers a call. May block until the deadline, and throw {@link io.millrace.error.FaultException}. */
+    public interface Handler<Q, A> {
+        A handle(Q request, long deadlineNanos);
+    }
+
+    public <Q, A> void register(MethodDescriptor<Q, A> method, Handler<Q, A> handler) {
+        if (handlers.putIfAbsent(method.getFullMethodName(), handler) != null) {
+            throw new IllegalStateException(method.getFullMethodName() + " already has a handler");
+        }
+    }
+
+    /** Runs the handler of a method on the calling thread. */
+    public <Q, A> A call(MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+        @SuppressWarnings("unchecked") // register() accepts only a handler with the types of its method
+        Handler<Q, A> handler = (Handler<Q, A>) handlers.get(method.getFullMethodName());
+        if (handler == null) {
+            throw new IllegalStateException(method.getFullMethodName() + " has no handler");
+        }
+        return handler.handle(request, deadlineNanos);
+    }
+}

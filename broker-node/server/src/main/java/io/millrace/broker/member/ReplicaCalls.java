@@ -1,0 +1,137 @@
+package io.millrace.broker.member;
+
+import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.copy.ReplicaCopies;
+import io.millrace.broker.leader.PeerHandlers;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.replica.MetadataView;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.peer.StatusCodec;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.internal.v1.ChangeMembersRequest;
+import io.millrace.internal.v1.ChangeMembersResponse;
+import io.millrace.internal.v1.CloseReplicaRequest;
+import io.millrace.internal.v1.CloseReplicaResponse;
+import io.millrace.internal.v1.CopyReplicaRequest;
+import io.millrace.internal.v1.CopyReplicaResponse;
+import io.millrace.internal.v1.HandOverRequest;
+import io.millrace.internal.v1.HandOverResponse;
+import io.millrace.internal.v1.OpenReplicaRequest;
+import io.millrace.internal.v1.OpenReplicaResponse;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.replication.Leadership;
+import io.millrace.replication.RaftVoter;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Handles the calls with which the {@link PlacementLoop} moves replicas. Thread safe.
+ *
+ * @param self this broker
+ */
+record ReplicaCalls(Peer self, OwnReplicas own, ReplicaCopies copies, MetadataView view, LongSupplier nanos) {
+    void register(PeerHandlers handlers) {
+        handlers.register(PeerServiceGrpc.getOpenReplicaMethod(), this::open);
+        handlers.register(PeerServiceGrpc.getCloseReplicaMethod(), this::close);
+        handlers.register(PeerServiceGrpc.getCopyReplicaMethod(), this::copy);
+        handlers.register(PeerServiceGrpc.getChangeMembersMethod(), this::changeMembers);
+        handlers.register(PeerServiceGrpc.getHandOverMethod(), this::transferLeadership);
+    }
+
+    /** Creates a replica, unless one is in use. If the request names the damage of a replica, its files are deleted first. */
+    private OpenReplicaResponse open(OpenReplicaRequest request, long deadlineNanos) {
+        int shard = request.getShard();
+        checkPlacement(shard, true, request.getMetadataVersion(), deadlineNanos);
+        if (request.getDamage() == 0) {
+            own.shards().add(shard);
+        } else {
+            copies.without(shard, deadlineNanos, () -> own.shards().refill(shard, request.getDamage()));
+        }
+        return OpenReplicaResponse.getDefaultInstance();
+    }
+
+    /** Closes a replica and deletes its files. */
+    private CloseReplicaResponse close(CloseReplicaRequest request, long deadlineNanos) {
+        int shard = request.getShard();
+        checkPlacement(shard, false, request.getMetadataVersion(), deadlineNanos);
+        checkIsNoMember(shard);
+        copies.without(shard, deadlineNanos, () -> own.shards().delete(shard));
+        return CloseReplicaResponse.getDefaultInstance();
+    }
+
+    /** Starts to copy a shard from another broker. Fails with the reason if the last copy has just failed. */
+    private CopyReplicaResponse copy(CopyReplicaRequest request, long deadlineNanos) {
+        checkPlacement(request.getShard(), true, request.getMetadataVersion(), deadlineNanos);
+        copies.order(request.getShard(), request.getSource());
+        return CopyReplicaResponse.getDefaultInstance();
+    }
+
+    private ChangeMembersResponse changeMembers(ChangeMembersRequest request, long deadlineNanos) {
+        int shard = request.getShard();
+        List<RaftVoter> from =
+                request.getFromList().stream().map(StatusCodec::voter).toList();
+        List<RaftVoter> to =
+                request.getToList().stream().map(StatusCodec::voter).toList();
+        await(own.shards().raft().reconfigure(shard, from, to, millisUntil(deadlineNanos)), shard, deadlineNanos);
+        return ChangeMembersResponse.getDefaultInstance();
+    }
+
+    private HandOverResponse transferLeadership(HandOverRequest request, long deadlineNanos) {
+        int shard = request.getShard();
+        RaftVoter to = StatusCodec.voter(request.getTo());
+        await(own.shards().raft().transfer(shard, to, millisUntil(deadlineNanos)), shard, deadlineNanos);
+        return HandOverResponse.getDefaultInstance();
+    }
+
+    /**
+     * Checks that the replica is no Raft member, as far as is known here. A metadata leader that runs the first release
+     * knows only the incarnations of brokers. It takes a replica with its own incarnation for one that is not a member.
+     * A replica that follows a leader may be a member.
+     */
+    private void checkIsNoMember(int shard) {
+        Leadership known = own.leadership(shard);
+        if (known != null && known.leaderId() != null && own.shards().incarnation(shard) != self.incarnation()) {
+            throw Fault.of(
+                            ErrorCode.SHARD_UNAVAILABLE,
+                            "shard/" + shard,
+                            "The replica on broker " + self.broker()
+                                    + " still follows a leader. It is closed when the leader has let go of it.")
+                    .asException();
+        }
+    }
+
+    /**
+     * Checks an order against the metadata that this broker shows, which decides. The metadata may have changed since
+     * the order was sent.
+     */
+    private void checkPlacement(int shard, boolean isToBeHere, long version, long deadlineNanos) {
+        boolean isShown;
+        try {
+            isShown = view.await(version, deadlineNanos - nanos.getAsLong());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            isShown = false;
+        }
+        ShardEntry entry = view.image().shards().get(shard);
+        if (!isShown || entry == null || entry.replicas().contains(self.broker()) != isToBeHere) {
+            throw Fault.of(
+                            ErrorCode.SHARD_UNAVAILABLE,
+                            "shard/" + shard,
+                            "The metadata that broker " + self.broker()
+                                    + " shows does not say that the shard is to "
+                                    + (isToBeHere ? "have a replica there." : "have none there."))
+                    .asException();
+        }
+    }
+
+    private long millisUntil(long deadlineNanos) {
+        return Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - nanos.getAsLong()));
+    }
+
+    private void await(CompletableFuture<Void> change, int shard, long deadlineNanos) {
+        var unused = Waiting.await(change, "shard/" + shard, deadlineNanos, nanos);
+    }
+}
