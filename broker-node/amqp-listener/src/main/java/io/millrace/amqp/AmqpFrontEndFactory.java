@@ -1,12 +1,11 @@
 package io.millrace.amqp;
 
-import io.millrace.amqp.core.AmqpQueues;
-import io.millrace.amqp.core.ExchangesByVhost;
-import io.millrace.amqp.core.Publisher;
-import io.millrace.amqp.core.QueueCare;
-import io.millrace.amqp.core.QueueRouter;
+import io.millrace.amqp.publish.Publisher;
+import io.millrace.amqp.queue.QueueRouter;
 import io.millrace.amqp.server.AmqpServer;
 import io.millrace.amqp.server.Services;
+import io.millrace.amqp.topology.AmqpQueues;
+import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ProtocolPort;
 import io.millrace.broker.config.Setting;
@@ -56,11 +55,13 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         BrokerConfig.Limits limits = config.limits();
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
                 Math.max(1, Runtime.getRuntime().availableProcessors() / 4), NioIoHandler.newFactory());
-        QueueRouter ways = new QueueRouter(core, around);
-        AmqpQueues queues = new AmqpQueues(core, config, ways, around.health(), around.calls(), around.nanos());
-        Publisher publisher = new Publisher(core, ways, loops, around.calls(), InstantSource.system(), around.nanos());
+        QueueRouter router = new QueueRouter(core, around);
+        AmqpQueues queues = new AmqpQueues(core, config, router, around.health(), around.calls(), around.nanos());
+        Publisher publisher =
+                new Publisher(core, router, loops, around.calls(), InstantSource.system(), around.nanos());
         ExchangesByVhost exchanges = new ExchangesByVhost(core, queues, around.calls());
-        QueueCare care = new QueueCare(core, queues, exchanges, ways, publisher, around.calls(), around.nanos());
+        QueueMaintenance care =
+                new QueueMaintenance(core, queues, exchanges, router, publisher, around.calls(), around.nanos());
         core.queues().dispatch().listen(care);
         Services services = new Services(
                 queues,
@@ -77,7 +78,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 limits.maxBatchBytes() - PROPERTIES_BYTES);
         AmqpServer server =
                 new AmqpServer(loops, services, around.connectionLimits().apply("AMQP"));
-        Running running = new Running(server, ways, loops, new ArrayList<>());
+        Running running = new Running(server, router, loops, new ArrayList<>());
         queues.deleteAbandoned();
         try {
             running.ports().addAll(listen(config, core.clientLogins().isRequired(), server));

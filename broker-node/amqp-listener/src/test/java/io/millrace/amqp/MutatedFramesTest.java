@@ -9,13 +9,13 @@ import com.rabbitmq.client.impl.Method;
 import com.sun.management.ThreadMXBean;
 import io.millrace.amqp.state.RoutingKeys;
 import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.AmqpFrame.OfBody;
+import io.millrace.amqp.wire.AmqpFrame.OfHeader;
+import io.millrace.amqp.wire.AmqpFrame.OfMethod;
+import io.millrace.amqp.wire.AmqpFrameReader;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.Frame.OfBody;
-import io.millrace.amqp.wire.Frame.OfHeader;
-import io.millrace.amqp.wire.Frame.OfMethod;
-import io.millrace.amqp.wire.FrameReader;
-import io.millrace.amqp.wire.Login;
 import io.millrace.amqp.wire.Properties;
+import io.millrace.amqp.wire.SaslCredentials;
 import io.millrace.testing.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -84,7 +84,7 @@ final class MutatedFramesTest {
 
     /** Passes the bytes to all parsers, in random pieces. Returns false after an error of the protocol. */
     private static boolean parse(byte[] bytes, Random random) {
-        FrameReader reader = new FrameReader(131_072);
+        AmqpFrameReader reader = new AmqpFrameReader(131_072);
         ByteBuf in = Unpooled.wrappedBuffer(bytes).writerIndex(0);
         try {
             while (in.writerIndex() < bytes.length) {
@@ -97,7 +97,7 @@ final class MutatedFramesTest {
                         Properties.read(Properties.edited(header.properties(), Map.of("a", 1), Set.of("CC"), false));
                     } else if (frame instanceof OfMethod called
                             && called.method() instanceof ClientMethod.StartOk begun) {
-                        var unused = Login.of(begun.mechanism(), begun.response());
+                        var unused = SaslCredentials.of(begun.mechanism(), begun.response());
                     } else if (frame instanceof OfBody body) {
                         assertThat(body.bytes().readableBytes()).isLessThanOrEqualTo(bytes.length);
                     }

@@ -1,9 +1,11 @@
 package io.millrace.it.arch;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
@@ -258,6 +260,7 @@ class ArchitectureTest {
                     "io.millrace.broker.rpc..",
                     "io.millrace.broker.peer..",
                     "io.millrace.broker.forward..",
+                    "io.millrace.broker.leader..",
                     "io.millrace.broker.tls..",
                     "io.millrace.broker.console..",
                     "io.millrace.client.transport..",
@@ -267,6 +270,14 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAPackage("io.grpc..");
+
+    /** The leader client uses gRPC only to name a call. Connections belong to its transport. */
+    @ArchTest
+    static final ArchRule theLeaderClientHasNoConnections = noClasses()
+            .that()
+            .resideInAPackage("io.millrace.broker.leader..")
+            .should()
+            .dependOnClassesThat(resideInAnyPackage("io.grpc..").and(not(name("io.grpc.MethodDescriptor"))));
 
     @ArchTest
     static final ArchRule theCoreKnowsNoProtocol = noClasses()

@@ -12,13 +12,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** All exchanges, by name. Immutable. */
-public record RouteTable(Map<String, Exchange> exchanges) {
+public record RouteTable(Map<String, ExchangeMatcher> exchanges) {
     public RouteTable {
         exchanges = Map.copyOf(exchanges);
     }
 
     /** Returns an exchange; null: there is none. The default exchange, whose name is empty, is none of these. */
-    public @Nullable Exchange get(String name) {
+    public @Nullable ExchangeMatcher get(String name) {
         return exchanges.get(name);
     }
 
@@ -38,7 +38,7 @@ public record RouteTable(Map<String, Exchange> exchanges) {
         Deque<String> open = new ArrayDeque<>(List.of(exchange));
         while (!open.isEmpty()) {
             String name = open.remove();
-            Exchange next = seen.add(name) ? exchanges.get(name) : null;
+            ExchangeMatcher next = seen.add(name) ? exchanges.get(name) : null;
             if (next == null) {
                 continue;
             }

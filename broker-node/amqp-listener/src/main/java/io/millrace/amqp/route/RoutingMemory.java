@@ -20,7 +20,7 @@ public final class RoutingMemory {
     /** An estimate for each byte of encoded arguments. */
     private static final int ARGUMENT_BYTES = 16;
 
-    private static final String TOPIC = Exchange.Type.TOPIC.text();
+    private static final String TOPIC = ExchangeMatcher.Type.TOPIC.text();
 
     private RoutingMemory() {}
 

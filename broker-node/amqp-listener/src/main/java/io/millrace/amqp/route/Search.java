@@ -35,7 +35,7 @@ final class Search {
     @Nullable
     Object header(String name) {
         return comparable.computeIfAbsent(
-                name, any -> HeaderMatch.comparable(message.headers().get(name)));
+                name, any -> HeadersCondition.comparable(message.headers().get(name)));
     }
 
     /** @throws AmqpException PRECONDITION_FAILED if the search exceeds its limit */

@@ -2,8 +2,8 @@ package io.millrace.amqp.server;
 
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.Login;
 import io.millrace.amqp.wire.ReplyCode;
+import io.millrace.amqp.wire.SaslCredentials;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.metadata.routing.Waiting;
@@ -40,7 +40,7 @@ record AmqpLogins(ClientLogins logins) {
                     ? CompletableFuture.failedFuture(refused(EXTERNAL))
                     : CompletableFuture.completedFuture(caller);
         }
-        Login login = Login.of(begun.mechanism(), begun.response());
+        SaslCredentials login = SaslCredentials.of(begun.mechanism(), begun.response());
         return login == null
                 ? CompletableFuture.failedFuture(refused(begun.mechanism()))
                 : check(login, address, begun.mechanism());
@@ -62,7 +62,7 @@ record AmqpLogins(ClientLogins logins) {
         }
     }
 
-    private CompletableFuture<Caller> check(Login login, InetAddress address, String mechanism) {
+    private CompletableFuture<Caller> check(SaslCredentials login, InetAddress address, String mechanism) {
         if (!logins.isRequired()
                 && login.name().equals(GUEST)
                 && login.password().equals(GUEST)) {
@@ -95,6 +95,6 @@ record AmqpLogins(ClientLogins logins) {
     CompletableFuture<Caller> renew(Caller caller, String secret, InetAddress address) {
         return caller.user().isEmpty()
                 ? CompletableFuture.completedFuture(caller)
-                : check(new Login(caller.user(), secret), address, "PLAIN");
+                : check(new SaslCredentials(caller.user(), secret), address, "PLAIN");
     }
 }

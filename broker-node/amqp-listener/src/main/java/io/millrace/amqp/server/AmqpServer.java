@@ -46,9 +46,9 @@ public final class AmqpServer implements AutoCloseable {
         this.port = new ClientPort(options, limit, services.logins()::accepted, channel -> {
             services.tls().accept(channel);
             Turns ofLoop = turns.computeIfAbsent(channel.eventLoop(), Turns::new);
-            channel.pipeline().addLast(new Connection(services, channel, quotas.newShares(), ofLoop, lateAcks));
+            channel.pipeline().addLast(new AmqpConnection(services, channel, quotas.newShares(), ofLoop, lateAcks));
         });
-        services.publisher().onBlocked(() -> each(Connection::diskFull));
+        services.publisher().onBlocked(() -> each(AmqpConnection::diskFull));
     }
 
     /**
@@ -94,16 +94,16 @@ public final class AmqpServer implements AutoCloseable {
     @Override
     public void close() {
         port.unbind();
-        each(Connection::stop);
+        each(AmqpConnection::stop);
         port.connections().newCloseFuture().awaitUninterruptibly(1, TimeUnit.SECONDS); // clients answer, and disconnect
         port.close();
     }
 
     /** Runs a task for each connection, on its event loop. */
-    private void each(Consumer<Connection> task) {
+    private void each(Consumer<AmqpConnection> task) {
         port.connections()
                 .forEach(channel -> channel.eventLoop().execute(() -> {
-                    Connection connection = channel.pipeline().get(Connection.class);
+                    AmqpConnection connection = channel.pipeline().get(AmqpConnection.class);
                     if (connection != null) {
                         task.accept(connection);
                     }

@@ -1,10 +1,10 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.QueueWorker;
+import io.millrace.amqp.consume.QueueWorker;
 import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.Frame;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Operation;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One channel of a connection. It passes each method to the part that serves it. Used on the event loop. */
 final class ClientChannel {
-    private final Connection connection;
+    private final AmqpConnection connection;
     private final int number;
     private final Outstanding outstanding = new Outstanding();
     private final Publishes publishes;
@@ -26,7 +26,7 @@ final class ClientChannel {
     private final Transactions transactions;
     private @Nullable CompletableFuture<Void> end;
 
-    ClientChannel(Connection connection, int number) {
+    ClientChannel(AmqpConnection connection, int number) {
         this.connection = connection;
         this.number = number;
         this.publishes = new Publishes(connection, number, outstanding);
@@ -38,10 +38,10 @@ final class ClientChannel {
         this.transactions = new Transactions(connection, number, publishes, messages, this::settled);
     }
 
-    void receive(Frame frame) {
+    void receive(AmqpFrame frame) {
         if (end != null) {
             // The channel was closed with an error: the client has not read that yet.
-            if (frame instanceof Frame.OfMethod called
+            if (frame instanceof AmqpFrame.OfMethod called
                     && (called.method() instanceof ClientMethod.ChannelCloseOk
                             || called.method() instanceof ClientMethod.ChannelClose)) {
                 connection.forget(number);
@@ -51,11 +51,11 @@ final class ClientChannel {
             }
             return;
         }
-        if (frame instanceof Frame.OfHeader header) {
+        if (frame instanceof AmqpFrame.OfHeader header) {
             publishes.header(header);
-        } else if (frame instanceof Frame.OfBody body) {
+        } else if (frame instanceof AmqpFrame.OfBody body) {
             publishes.body(body.bytes());
-        } else if (frame instanceof Frame.OfMethod called) {
+        } else if (frame instanceof AmqpFrame.OfMethod called) {
             if (publishes.isArriving()) {
                 throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a method came before the end of a content");
             }
@@ -65,7 +65,7 @@ final class ClientChannel {
         }
     }
 
-    private void receive(Frame.OfMethod called) {
+    private void receive(AmqpFrame.OfMethod called) {
         ClientMethod method = called.method();
         if (connection.caller().access() != null) {
             Rights.check(connection.caller(), Rights.of(method, queues::named));

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells the client of a channel with confirms which of its messages are stored. */
 final class ConfirmSender {
-    private final Connection connection;
+    private final AmqpConnection connection;
     private final int channel;
     private final Confirms confirms = new Confirms();
     private boolean isSending;
     private boolean isEnded;
 
-    ConfirmSender(Connection connection, int channel) {
+    ConfirmSender(AmqpConnection connection, int channel) {
         this.connection = connection;
         this.channel = channel;
     }

@@ -1,8 +1,8 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.AmqpExchanges;
+import io.millrace.amqp.topology.AmqpExchanges;
+import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.Frame;
 import io.millrace.amqp.wire.ServerMethod;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -13,9 +13,9 @@ import java.util.function.UnaryOperator;
  *
  * @param named returns the queue that a name refers to
  */
-record ExchangeMethods(Connection connection, int channel, UnaryOperator<String> named) {
+record ExchangeMethods(AmqpConnection connection, int channel, UnaryOperator<String> named) {
     /** Returns whether the method belongs here. */
-    boolean receive(Frame.OfMethod called) {
+    boolean receive(AmqpFrame.OfMethod called) {
         AmqpExchanges exchanges = connection.exchanges();
         if (called.method() instanceof ClientMethod.ExchangeDeclare declare) {
             Runnable beforeCreation = () -> Rights.check(connection.caller(), Rights.ofCreation(declare));
@@ -49,7 +49,8 @@ record ExchangeMethods(Connection connection, int channel, UnaryOperator<String>
         return new ClientMethod.Bind(true, bind.isAdded(), queue, bind.source(), key, bind.noWait(), bind.arguments());
     }
 
-    private void call(Frame.OfMethod called, Supplier<CompletableFuture<?>> work, boolean noWait, ServerMethod reply) {
+    private void call(
+            AmqpFrame.OfMethod called, Supplier<CompletableFuture<?>> work, boolean noWait, ServerMethod reply) {
         CompletableFuture<?> change = Rights.audited(
                 connection.caller(), called.method(), named, () -> work.get().thenApply(done -> true));
         if (change.isDone() && !change.isCompletedExceptionally()) {

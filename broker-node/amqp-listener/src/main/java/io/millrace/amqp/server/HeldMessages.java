@@ -1,8 +1,8 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.Held;
-import io.millrace.amqp.core.QueueWorker;
-import io.millrace.amqp.core.QueueWorker.Arrived;
+import io.millrace.amqp.consume.LeasedMessage;
+import io.millrace.amqp.consume.QueueWorker;
+import io.millrace.amqp.consume.QueueWorker.Arrived;
 import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.state.ReadAhead;
 import io.millrace.amqp.state.UnackedTags;
@@ -31,23 +31,23 @@ final class HeldMessages {
     private final Quotas.Shares quotas;
     private final Outstanding outstanding;
     private final LongSupplier nanos;
-    private final Consumer<Subscription> onRoom;
-    private final Consumer<List<Held>> onAck = this::done;
+    private final Consumer<AmqpConsumer> onRoom;
+    private final Consumer<List<LeasedMessage>> onAck = this::done;
     private final LeaseKeeper leases;
-    private final UnackedTags<Held> unacked = new UnackedTags<>();
-    private final Map<QueueWorker, Subscription> subscriptions = new HashMap<>();
+    private final UnackedTags<LeasedMessage> unacked = new UnackedTags<>();
+    private final Map<QueueWorker, AmqpConsumer> subscriptions = new HashMap<>();
 
     /** Sessions that have lost their messages. The client may still settle these, which has no effect. */
     private final Set<QueueWorker> revoked = new HashSet<>();
 
     /** Messages without acks that wait for room in the socket. They are settled when they are written. */
-    private final Set<Held> unwritten = new HashSet<>();
+    private final Set<LeasedMessage> unwritten = new HashSet<>();
 
     /** Acks that arrived since the last {@link #flush}. */
-    private final Map<QueueWorker, List<Held>> acked = new LinkedHashMap<>();
+    private final Map<QueueWorker, List<LeasedMessage>> acked = new LinkedHashMap<>();
 
     /** Cancelled consumers without messages, whose sessions end once their last acks are passed on. */
-    private final List<Subscription> finished = new ArrayList<>();
+    private final List<AmqpConsumer> finished = new ArrayList<>();
 
     /** What the client has settled since its last commit; null: the channel has no transactions. */
     private @Nullable List<Uncommitted> uncommitted;
@@ -55,10 +55,10 @@ final class HeldMessages {
     private boolean isFlushPlanned;
 
     /** @param how settles the messages at the commit */
-    private record Uncommitted(Map<Long, Held> messages, Consumer<List<Held>> how) {}
+    private record Uncommitted(Map<Long, LeasedMessage> messages, Consumer<List<LeasedMessage>> how) {}
 
     /** @param onRoom called when a consumer with a prefetch may have room for messages */
-    HeldMessages(Connection connection, Outstanding outstanding, Consumer<Subscription> onRoom) {
+    HeldMessages(AmqpConnection connection, Outstanding outstanding, Consumer<AmqpConsumer> onRoom) {
         this.loop = connection.loop();
         this.quotas = connection.quotas();
         this.outstanding = outstanding;
@@ -67,14 +67,14 @@ final class HeldMessages {
         this.leases = new LeaseKeeper(connection, this::all);
     }
 
-    void begin(Subscription subscription) {
+    void begin(AmqpConsumer subscription) {
         subscriptions.put(subscription.worker(), subscription);
         quotas.changeSessions(1);
         leases.add(subscription);
     }
 
     /** Returns the delivery tag of a message that goes to the client. */
-    long add(Subscription subscription, Held message, boolean isAcked) {
+    long add(AmqpConsumer subscription, LeasedMessage message, boolean isAcked) {
         if (!isAcked) {
             subscription.write(1);
             unwritten.add(message);
@@ -85,7 +85,7 @@ final class HeldMessages {
     }
 
     /** Settles a message that the client does not ack, after its write has ended. */
-    void written(Subscription subscription, Held message, boolean isWritten) {
+    void written(AmqpConsumer subscription, LeasedMessage message, boolean isWritten) {
         unwritten.remove(message);
         subscription.write(-1);
         if (isWritten) {
@@ -114,11 +114,11 @@ final class HeldMessages {
         settle(method.tag(), method.multiple(), method.requeue() ? this::returned : this::rejected);
     }
 
-    private void settle(long tag, boolean multiple, Consumer<List<Held>> how) {
+    private void settle(long tag, boolean multiple, Consumer<List<LeasedMessage>> how) {
         if (uncommitted == null) {
             how.accept(held(unacked.take(tag, multiple)));
         } else {
-            Map<Long, Held> taken = unacked.takeTagged(tag, multiple);
+            Map<Long, LeasedMessage> taken = unacked.takeTagged(tag, multiple);
             if (!taken.isEmpty()) {
                 uncommitted.add(new Uncommitted(taken, how));
             }
@@ -158,7 +158,7 @@ final class HeldMessages {
         returned(held(unacked.takeAll()));
     }
 
-    private void rejected(List<Held> some) {
+    private void rejected(List<LeasedMessage> some) {
         flush(); // in the order of the client's methods
         noted(some);
         outstanding.add(some.size());
@@ -171,12 +171,12 @@ final class HeldMessages {
         });
     }
 
-    private void done(List<Held> some) {
+    private void done(List<LeasedMessage> some) {
         noted(some);
         ack(some);
     }
 
-    private void noted(List<Held> some) {
+    private void noted(List<LeasedMessage> some) {
         if (some.size() == 1) { // most clients ack each message by itself
             noted(some.get(0).worker(), 1);
         } else {
@@ -185,7 +185,7 @@ final class HeldMessages {
     }
 
     private void noted(QueueWorker worker, int count) {
-        Subscription subscription = forget(worker, count);
+        AmqpConsumer subscription = forget(worker, count);
         ReadAhead<Arrived> ahead = ahead(subscription);
         if (subscription != null && ahead != null) {
             ahead.acked(count, nanos.getAsLong());
@@ -193,10 +193,10 @@ final class HeldMessages {
         }
     }
 
-    private void returned(List<Held> some) {
+    private void returned(List<LeasedMessage> some) {
         flush(); // in the order of the client's methods
         each(some, (worker, messages) -> {
-            Subscription subscription = forget(worker, messages.size());
+            AmqpConsumer subscription = forget(worker, messages.size());
             ReadAhead<Arrived> ahead = ahead(subscription);
             if (subscription == null || ahead == null) {
                 giveBack(messages);
@@ -207,12 +207,12 @@ final class HeldMessages {
         });
     }
 
-    private static @Nullable ReadAhead<Arrived> ahead(@Nullable Subscription subscription) {
+    private static @Nullable ReadAhead<Arrived> ahead(@Nullable AmqpConsumer subscription) {
         return subscription == null ? null : subscription.ahead();
     }
 
-    private @Nullable Subscription forget(QueueWorker worker, int count) {
-        Subscription subscription = subscriptions.get(worker);
+    private @Nullable AmqpConsumer forget(QueueWorker worker, int count) {
+        AmqpConsumer subscription = subscriptions.get(worker);
         if (subscription != null) {
             subscription.hold(-count);
             if (subscription.isFinished()) {
@@ -223,25 +223,25 @@ final class HeldMessages {
     }
 
     /** Returns messages to the queue, with those that wait here: what is returned is the next to go. */
-    void giveBack(Subscription subscription, ReadAhead<Arrived> ahead, List<Held> messages) {
-        List<Held> unsent = Arrived.unsent(ahead.takeAll());
+    void giveBack(AmqpConsumer subscription, ReadAhead<Arrived> ahead, List<LeasedMessage> messages) {
+        List<LeasedMessage> unsent = Arrived.unsent(ahead.takeAll());
         outstanding.add(messages.size() + unsent.size());
         subscription.worker().giveBack(messages, unsent, count -> {
             ahead.returned(count);
             onRoom.accept(subscription);
         });
-        subscription.written(0, unsent.stream().mapToLong(Held::bytes).sum()); // returns their credit
+        subscription.written(0, unsent.stream().mapToLong(LeasedMessage::bytes).sum()); // returns their credit
     }
 
     /** Returns messages to their queues that the client has not got. */
-    void release(Collection<Held> messages) {
+    void release(Collection<LeasedMessage> messages) {
         outstanding.add(messages.size());
         each(messages, (worker, some) -> worker.giveBack(List.of(), some, count -> {}));
     }
 
     /** Gives the consumers the room that secured acks have freed. */
     void acksSecured(QueueWorker worker, int count) {
-        Subscription subscription = subscriptions.get(worker);
+        AmqpConsumer subscription = subscriptions.get(worker);
         ReadAhead<Arrived> ahead = ahead(subscription);
         if (subscription != null && ahead != null) {
             ahead.secured(count);
@@ -252,7 +252,7 @@ final class HeldMessages {
     /** Adds up a figure of the channel's consumers, as far as their messages are counted. */
     int sum(ToIntFunction<ReadAhead<Arrived>> figure) {
         int sum = 0;
-        for (Subscription subscription : subscriptions.values()) {
+        for (AmqpConsumer subscription : subscriptions.values()) {
             ReadAhead<Arrived> ahead = subscription.ahead();
             sum += ahead == null ? 0 : figure.applyAsInt(ahead);
         }
@@ -260,21 +260,21 @@ final class HeldMessages {
     }
 
     /** Acks messages with the next {@link #flush}. */
-    private void ack(Collection<Held> messages) {
+    private void ack(Collection<LeasedMessage> messages) {
         outstanding.add(messages.size());
-        for (Held one : messages) {
+        for (LeasedMessage one : messages) {
             acked.computeIfAbsent(one.worker(), any -> new ArrayList<>()).add(one);
         }
     }
 
     /** Returns messages to their queues. */
-    private void giveBack(Collection<Held> messages) {
+    private void giveBack(Collection<LeasedMessage> messages) {
         outstanding.add(messages.size());
         each(messages, (worker, some) -> worker.giveBack(some, List.of(), count -> {}));
     }
 
-    private static void each(Collection<Held> messages, BiConsumer<QueueWorker, List<Held>> then) {
-        Map<QueueWorker, List<Held>> byWorker = new LinkedHashMap<>();
+    private static void each(Collection<LeasedMessage> messages, BiConsumer<QueueWorker, List<LeasedMessage>> then) {
+        Map<QueueWorker, List<LeasedMessage>> byWorker = new LinkedHashMap<>();
         messages.forEach(one ->
                 byWorker.computeIfAbsent(one.worker(), any -> new ArrayList<>()).add(one));
         byWorker.forEach(then);
@@ -282,7 +282,7 @@ final class HeldMessages {
 
     void flush() {
         if (!acked.isEmpty()) {
-            Map<QueueWorker, List<Held>> all = Map.copyOf(acked);
+            Map<QueueWorker, List<LeasedMessage>> all = Map.copyOf(acked);
             acked.clear();
             all.forEach((worker, messages) -> worker.ack(messages, awaitsAcks(worker)));
         }
@@ -305,7 +305,7 @@ final class HeldMessages {
     /** Returns the messages of a session to the queue, and ends it. */
     void revoke(QueueWorker worker) {
         flush();
-        Subscription subscription = subscriptions.get(worker);
+        AmqpConsumer subscription = subscriptions.get(worker);
         if (subscription != null && revoked.add(worker)) {
             release(unacked.all().stream().filter(one -> one.worker() == worker).toList());
             abandon(subscription);
@@ -313,14 +313,14 @@ final class HeldMessages {
     }
 
     /** Returns the messages without those that the client has lost. */
-    private List<Held> held(Collection<Held> some) {
+    private List<LeasedMessage> held(Collection<LeasedMessage> some) {
         return revoked.isEmpty()
                 ? List.copyOf(some)
                 : some.stream().filter(one -> !revoked.contains(one.worker())).toList();
     }
 
     /** Sends a subscription no further messages. Its session ends when its last message is settled. */
-    void cancel(Subscription subscription) {
+    void cancel(AmqpConsumer subscription) {
         subscription.cancel();
         if (subscription.isFinished()) {
             flush();
@@ -329,7 +329,7 @@ final class HeldMessages {
     }
 
     /** Cancels a subscription whose messages were given back. Only unwritten messages keep its session. */
-    private void abandon(Subscription subscription) {
+    private void abandon(AmqpConsumer subscription) {
         subscription.holdNone();
         cancel(subscription);
         if (!subscription.isFinished()) {
@@ -337,7 +337,7 @@ final class HeldMessages {
         }
     }
 
-    private void leave(Subscription subscription) {
+    private void leave(AmqpConsumer subscription) {
         if (subscriptions.remove(subscription.worker()) != null) {
             quotas.changeSessions(-1);
             leases.remove(subscription);
@@ -346,8 +346,8 @@ final class HeldMessages {
     }
 
     /** Returns all messages that need their leases. */
-    private Stream<Held> all() {
-        List<Held> unsettled = new ArrayList<>(unacked.all());
+    private Stream<LeasedMessage> all() {
+        List<LeasedMessage> unsettled = new ArrayList<>(unacked.all());
         if (uncommitted != null) {
             uncommitted.forEach(one -> unsettled.addAll(one.messages().values()));
         }

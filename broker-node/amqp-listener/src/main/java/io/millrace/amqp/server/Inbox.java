@@ -2,8 +2,8 @@ package io.millrace.amqp.server;
 
 import io.millrace.amqp.state.Handshake;
 import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.Frame;
-import io.millrace.amqp.wire.FrameReader;
+import io.millrace.amqp.wire.AmqpFrame;
+import io.millrace.amqp.wire.AmqpFrameReader;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Upload;
@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * is parsed only when it is its turn, and messages are charged as their bytes arrive. Used on the event loop.
  */
 final class Inbox {
-    private final Connection connection;
+    private final AmqpConnection connection;
     private final Runnable onMemory;
     private final Runnable resume = this::resume;
-    private final FrameReader frames = new FrameReader(Admission.LOGIN_BYTES);
+    private final AmqpFrameReader frames = new AmqpFrameReader(Admission.LOGIN_BYTES);
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
     private boolean isDiscarding;
 
@@ -35,7 +35,7 @@ final class Inbox {
     private int frameArrivedBytes;
 
     /** @param onMemory called when {@link #isWaitingForMemory} has become false */
-    Inbox(Connection connection, Runnable onMemory) {
+    Inbox(AmqpConnection connection, Runnable onMemory) {
         this.connection = connection;
         this.onMemory = onMemory;
     }
@@ -66,8 +66,8 @@ final class Inbox {
      * @throws AmqpException if it is damaged; the rest is then discarded
      */
     @Nullable
-    Frame next() {
-        Frame frame;
+    AmqpFrame next() {
+        AmqpFrame frame;
         try {
             frame = frames.next(unread);
         } catch (AmqpException e) {

@@ -1,7 +1,7 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.state.Heartbeat;
-import io.millrace.amqp.wire.FrameWriter;
+import io.millrace.amqp.state.HeartbeatMonitor;
+import io.millrace.amqp.wire.AmqpFrameWriter;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The timers of a connection. It sends heartbeats, and disconnects a silent or stalled client ({@link Heartbeat}). The
+ * The timers of a connection. It sends heartbeats, and disconnects a silent or stalled client ({@link HeartbeatMonitor}). The
  * time during which the connection is not read does not count as silence: heartbeats of the client then wait in the
  * socket.
  */
@@ -21,15 +21,15 @@ final class KeepAlive {
     private static final Duration LOGIN = Duration.ofSeconds(10);
     private static final Duration TICK = Duration.ofSeconds(5);
 
-    private final Connection connection;
+    private final AmqpConnection connection;
     private final LongSupplier nanos;
     private final List<Future<?>> timers = new ArrayList<>();
-    private Heartbeat heartbeat;
+    private HeartbeatMonitor heartbeat;
 
-    KeepAlive(Connection connection, LongSupplier nanos) {
+    KeepAlive(AmqpConnection connection, LongSupplier nanos) {
         this.connection = connection;
         this.nanos = nanos;
-        this.heartbeat = new Heartbeat(0, nanos.getAsLong());
+        this.heartbeat = new HeartbeatMonitor(0, nanos.getAsLong());
         timers.add(connection.loop().schedule(this::checkLogin, LOGIN.toSeconds(), TimeUnit.SECONDS));
     }
 
@@ -51,7 +51,7 @@ final class KeepAlive {
 
     /** @param seconds the agreed interval of heartbeats; 0: there are none */
     void start(int seconds) {
-        heartbeat = new Heartbeat(seconds, nanos.getAsLong());
+        heartbeat = new HeartbeatMonitor(seconds, nanos.getAsLong());
         if (seconds > 0) {
             repeat(this::beat, seconds * 500L);
         }
@@ -64,7 +64,7 @@ final class KeepAlive {
 
     private void beat() {
         if (connection.socket().isWritable()) {
-            connection.outbox().reply(FrameWriter.heartbeat(), null);
+            connection.outbox().reply(AmqpFrameWriter.heartbeat(), null);
         }
         if (!connection.isReading()) {
             received();

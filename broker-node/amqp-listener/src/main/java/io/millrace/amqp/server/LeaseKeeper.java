@@ -1,7 +1,7 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.Held;
-import io.millrace.amqp.core.QueueWorker;
+import io.millrace.amqp.consume.LeasedMessage;
+import io.millrace.amqp.consume.QueueWorker;
 import io.millrace.amqp.state.LeaseClock;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
@@ -21,19 +21,19 @@ import org.jspecify.annotations.Nullable;
  * the connection is closed when a lease is lost, or is about to end. Used on the event loop.
  */
 final class LeaseKeeper {
-    private final Connection connection;
-    private final Supplier<Stream<Held>> messages;
-    private final Map<Subscription, LeaseClock> clocks = new HashMap<>();
+    private final AmqpConnection connection;
+    private final Supplier<Stream<LeasedMessage>> messages;
+    private final Map<AmqpConsumer, LeaseClock> clocks = new HashMap<>();
     private @Nullable Future<?> timer;
     private long stepNanos = Long.MAX_VALUE;
 
     /** @param messages returns all messages that the client has */
-    LeaseKeeper(Connection connection, Supplier<Stream<Held>> messages) {
+    LeaseKeeper(AmqpConnection connection, Supplier<Stream<LeasedMessage>> messages) {
         this.connection = connection;
         this.messages = messages;
     }
 
-    void add(Subscription subscription) {
+    void add(AmqpConsumer subscription) {
         LeaseClock clock = new LeaseClock(subscription.worker().lease(), nanos());
         clocks.put(subscription, clock);
         if (clock.stepNanos() < stepNanos) {
@@ -43,7 +43,7 @@ final class LeaseKeeper {
         }
     }
 
-    void remove(Subscription subscription) {
+    void remove(AmqpConsumer subscription) {
         clocks.remove(subscription);
         if (clocks.isEmpty()) {
             stop();
@@ -60,7 +60,7 @@ final class LeaseKeeper {
     private void step() {
         long now = nanos();
         Map<QueueWorker, LeaseClock> due = new HashMap<>();
-        for (Map.Entry<Subscription, LeaseClock> each : clocks.entrySet()) {
+        for (Map.Entry<AmqpConsumer, LeaseClock> each : clocks.entrySet()) {
             QueueWorker worker = each.getKey().worker();
             LeaseClock clock = each.getValue();
             if (each.getKey().isEmpty() || worker.isOver()) {
@@ -73,18 +73,18 @@ final class LeaseKeeper {
             }
         }
         if (!due.isEmpty()) {
-            Map<QueueWorker, List<Held>> held = messages.get()
+            Map<QueueWorker, List<LeasedMessage>> held = messages.get()
                     .filter(one -> due.containsKey(one.worker()))
-                    .collect(Collectors.groupingBy(Held::worker));
+                    .collect(Collectors.groupingBy(LeasedMessage::worker));
             due.forEach((worker, clock) -> extend(worker, clock, held.getOrDefault(worker, List.of()), now));
         }
     }
 
-    private void extend(QueueWorker worker, LeaseClock clock, List<Held> held, long now) {
+    private void extend(QueueWorker worker, LeaseClock clock, List<LeasedMessage> held, long now) {
         clock.requested(now);
         worker.extend(held, extension -> {
             clock.answered(now, extension.isComplete());
-            Set<Held> lost = extension.lost();
+            Set<LeasedMessage> lost = extension.lost();
             if (!lost.isEmpty() && messages.get().anyMatch(lost::contains)) {
                 close(worker, "has ended, and another consumer may have the message");
             }

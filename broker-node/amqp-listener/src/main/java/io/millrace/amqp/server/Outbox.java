@@ -1,7 +1,7 @@
 package io.millrace.amqp.server;
 
 import io.millrace.amqp.state.Quota;
-import io.millrace.amqp.wire.FrameWriter;
+import io.millrace.amqp.wire.AmqpFrameWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import java.util.ArrayDeque;
@@ -40,7 +40,9 @@ final class Outbox {
     }
 
     private record Entry(
-            FrameWriter frames, long replyBytes, @Nullable Listener listener) {}
+            AmqpFrameWriter frames,
+            long replyBytes,
+            @Nullable Listener listener) {}
 
     /** @param onRoom called when replies have left, after {@link #hasRoomForReplies} has returned false */
     Outbox(Channel socket, Quota.Share replies, Runnable onRoom) {
@@ -50,14 +52,14 @@ final class Outbox {
     }
 
     /** Adds frames that a frame of the client has caused. */
-    void reply(FrameWriter frames, @Nullable Listener listener) {
+    void reply(AmqpFrameWriter frames, @Nullable Listener listener) {
         long bytes = (long) frames.remaining() + ENTRY_BYTES;
         replies.change(bytes);
         add(new Entry(frames, bytes, listener));
     }
 
     /** Adds a message whose memory its queue has reserved. */
-    void deliver(FrameWriter frames, Listener listener) {
+    void deliver(AmqpFrameWriter frames, Listener listener) {
         add(new Entry(frames, 0, listener));
     }
 
@@ -104,7 +106,7 @@ final class Outbox {
         ByteBuf chunk = socket.alloc().ioBuffer(size, size);
         List<Entry> complete = new ArrayList<>();
         while (chunk.isWritable()) {
-            FrameWriter frames = waiting.element().frames();
+            AmqpFrameWriter frames = waiting.element().frames();
             frames.writeTo(chunk);
             if (frames.remaining() == 0) {
                 complete.add(waiting.remove());

@@ -1,18 +1,17 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.AmqpExchanges;
-import io.millrace.amqp.core.AmqpQueue;
-import io.millrace.amqp.core.Message;
-import io.millrace.amqp.core.Publisher;
-import io.millrace.amqp.core.RouteCache;
+import io.millrace.amqp.publish.Publisher;
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.route.RoutedMessage;
 import io.millrace.amqp.state.ContentAssembly;
 import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.state.RoutingKeys;
+import io.millrace.amqp.topology.AmqpExchanges;
 import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.AmqpFrame;
+import io.millrace.amqp.wire.AmqpFrameWriter;
 import io.millrace.amqp.wire.ClientMethod.Publish;
-import io.millrace.amqp.wire.Frame;
-import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.Properties;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
@@ -48,13 +47,13 @@ final class Publishes {
     /** How long a large message waits for the memory to be returned. Meanwhile it delays other large uploads. */
     private static final int RETURN_WAIT_SECONDS = 3;
 
-    private final Connection connection;
+    private final AmqpConnection connection;
     private final Services services;
     private final Inbox inbox;
     private final int channel;
     private final Outstanding outstanding;
     private final AmqpExchanges exchanges;
-    private final RouteCache routes;
+
     private final ContentAssembly assembly;
 
     private @Nullable ConfirmSender confirms;
@@ -68,14 +67,14 @@ final class Publishes {
     /** The number of messages that wait to be stored. */
     private int inFlight;
 
-    Publishes(Connection connection, int channel, Outstanding outstanding) {
+    Publishes(AmqpConnection connection, int channel, Outstanding outstanding) {
         this.connection = connection;
         this.services = connection.services();
         this.inbox = connection.inbox();
         this.channel = channel;
         this.outstanding = outstanding;
         this.exchanges = connection.exchanges();
-        this.routes = new RouteCache(exchanges);
+
         this.assembly = new ContentAssembly(connection.socket().alloc());
     }
 
@@ -142,7 +141,7 @@ final class Publishes {
         assembly.begin(publish);
     }
 
-    void header(Frame.OfHeader header) {
+    void header(AmqpFrame.OfHeader header) {
         assembly.header(header.bodySize(), header.properties(), services.maxBodyBytes());
         inbox.expect(assembly.expectedBytes());
         inbox.arrived(assembly.arrivedBytes());
@@ -175,7 +174,7 @@ final class Publishes {
         if (method.exchange().isEmpty() && connection.caller().access() != null) {
             Rights.check(connection.caller(), Rights.ofRoutes(keys));
         }
-        List<AmqpQueue> queues = routes.route(method.exchange(), new RoutedMessage(keys, read.headers()));
+        List<AmqpQueue> queues = exchanges.route(method.exchange(), new RoutedMessage(keys, read.headers()));
         // Each queue has its own copy of exchange and routing key.
         int names = method.exchange().length() + method.routingKey().length();
         long bytes = assembly.expectedBytes() + MESSAGE_BYTES + (long) (QUEUE_BYTES + names) * queues.size();
@@ -362,7 +361,7 @@ final class Publishes {
 
     private void returned(Routed message) {
         Publish method = message.route().method();
-        FrameWriter frames = FrameWriter.content(
+        AmqpFrameWriter frames = AmqpFrameWriter.content(
                 channel,
                 ServerMethod.returned(ReplyCode.NO_ROUTE, method.exchange(), method.routingKey()),
                 message.route().properties(),

@@ -1,10 +1,10 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.AmqpQueues;
-import io.millrace.amqp.core.AmqpQueues.Figures;
-import io.millrace.amqp.core.Replies;
+import io.millrace.amqp.queue.Replies;
+import io.millrace.amqp.topology.AmqpQueues;
+import io.millrace.amqp.topology.AmqpQueues.Figures;
+import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.Frame;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.name.QualifiedName;
@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 
 /** The methods of a channel that declare, purge and delete queues. */
 final class QueueMethods {
-    private final Connection connection;
+    private final AmqpConnection connection;
     private final AmqpQueues queues;
     private final int channel;
     private final Supplier<CompletableFuture<Void>> settled;
@@ -26,7 +26,7 @@ final class QueueMethods {
     private String last = "";
 
     /** @param settled completes when all that the client did before on this channel is stored */
-    QueueMethods(Connection connection, int channel, Supplier<CompletableFuture<Void>> settled) {
+    QueueMethods(AmqpConnection connection, int channel, Supplier<CompletableFuture<Void>> settled) {
         this.connection = connection;
         this.queues = connection.services().queues();
         this.channel = channel;
@@ -42,7 +42,7 @@ final class QueueMethods {
     }
 
     /** Returns whether the method belongs here. */
-    boolean receive(Frame.OfMethod called) {
+    boolean receive(AmqpFrame.OfMethod called) {
         if (called.method() instanceof ClientMethod.QueueDeclare declare) {
             declare(called, declare);
         } else if (called.method() instanceof ClientMethod.QueuePurge purge) {
@@ -69,7 +69,7 @@ final class QueueMethods {
         return true;
     }
 
-    private void declare(Frame.OfMethod called, ClientMethod.QueueDeclare declare) {
+    private void declare(AmqpFrame.OfMethod called, ClientMethod.QueueDeclare declare) {
         String queue = !declare.queue().isEmpty() ? declare.queue() : declare.passive() ? named("") : newName();
         Consumer<Figures> declared = figures -> {
             last = queue;
@@ -88,7 +88,8 @@ final class QueueMethods {
         }
     }
 
-    private <T> void call(Frame.OfMethod called, String queue, Supplier<CompletableFuture<T>> work, Consumer<T> then) {
+    private <T> void call(
+            AmqpFrame.OfMethod called, String queue, Supplier<CompletableFuture<T>> work, Consumer<T> then) {
         CompletableFuture<T> result = Rights.audited(
                 connection.caller(),
                 called.method(),

@@ -1,6 +1,6 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.Vhosts;
+import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ReplyCode;

@@ -1,8 +1,8 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.AmqpQueues;
-import io.millrace.amqp.core.ExchangesByVhost;
-import io.millrace.amqp.core.Publisher;
+import io.millrace.amqp.publish.Publisher;
+import io.millrace.amqp.topology.AmqpQueues;
+import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;

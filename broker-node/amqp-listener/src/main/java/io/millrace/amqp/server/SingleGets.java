@@ -1,16 +1,16 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.AmqpQueue;
-import io.millrace.amqp.core.AmqpQueues;
-import io.millrace.amqp.core.Held;
-import io.millrace.amqp.core.Message;
-import io.millrace.amqp.core.QueueWorker;
-import io.millrace.amqp.core.QueueWorker.Arrived;
-import io.millrace.amqp.core.Replies;
+import io.millrace.amqp.consume.LeasedMessage;
+import io.millrace.amqp.consume.QueueWorker;
+import io.millrace.amqp.consume.QueueWorker.Arrived;
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Message;
+import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.state.Outstanding;
+import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.AmqpFrameWriter;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.queue.worker.DeliveryWindow;
@@ -34,12 +34,12 @@ final class SingleGets implements QueueWorker.Client {
     /** A client that asks an empty queue again within this time gets its reply after this time, or with a message. */
     private static final long SPIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final Connection connection;
+    private final AmqpConnection connection;
     private final int channel;
     private final Outstanding outstanding;
     private final HeldMessages messages;
     private final DeliveryWindow window;
-    private final Map<String, Subscription> readers = new HashMap<>();
+    private final Map<String, AmqpConsumer> readers = new HashMap<>();
 
     /** When each queue was last reported as empty. */
     private final Map<QueueWorker, Long> emptyNanos = new HashMap<>();
@@ -52,12 +52,12 @@ final class SingleGets implements QueueWorker.Client {
 
     /** The get that waits for its reply. */
     private static final class Current {
-        private final Subscription reader;
+        private final AmqpConsumer reader;
         private final boolean isAcked;
         private final int method;
         private final long emptyAfterNanos;
 
-        Current(Subscription reader, boolean isAcked, int method, long emptyAfterNanos) {
+        Current(AmqpConsumer reader, boolean isAcked, int method, long emptyAfterNanos) {
             this.reader = reader;
             this.isAcked = isAcked;
             this.method = method;
@@ -65,7 +65,7 @@ final class SingleGets implements QueueWorker.Client {
         }
     }
 
-    SingleGets(Connection connection, int channel, Outstanding outstanding, HeldMessages messages) {
+    SingleGets(AmqpConnection connection, int channel, Outstanding outstanding, HeldMessages messages) {
         this.connection = connection;
         this.channel = channel;
         this.outstanding = outstanding;
@@ -88,9 +88,9 @@ final class SingleGets implements QueueWorker.Client {
                     ReplyCode.PRECONDITION_FAILED,
                     "the broker has no memory for more unacked messages of this connection; ack some first");
         }
-        Subscription reader = readers.computeIfAbsent(name, any -> {
+        AmqpConsumer reader = readers.computeIfAbsent(name, any -> {
             connection.quotas().checkSession();
-            Subscription begun = new Subscription(
+            AmqpConsumer begun = new AmqpConsumer(
                     "",
                     connection.services().queues().read(queue, connection.loop(), this),
                     true,
@@ -191,11 +191,11 @@ final class SingleGets implements QueueWorker.Client {
             messages.release(Arrived.unsent(List.of(one)));
             return;
         }
-        Held held = one.held();
+        LeasedMessage held = one.held();
         Reservation memory = one.memory();
         long tag = messages.add(wanted.reader, held, wanted.isAcked);
         Message message = one.message();
-        FrameWriter frames = FrameWriter.content(
+        AmqpFrameWriter frames = AmqpFrameWriter.content(
                 channel,
                 ServerMethod.getOk(tag, one.isRedelivered(), message.exchange(), message.routingKey(), left),
                 message.properties(),
@@ -211,7 +211,7 @@ final class SingleGets implements QueueWorker.Client {
 
     @Override
     public void ended(QueueWorker worker) {
-        Subscription reader = readers.get(worker.queue().name());
+        AmqpConsumer reader = readers.get(worker.queue().name());
         if (reader != null && reader.worker() == worker) {
             readers.remove(worker.queue().name());
             messages.cancel(reader);

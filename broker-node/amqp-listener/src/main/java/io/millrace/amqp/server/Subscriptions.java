@@ -1,15 +1,15 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.core.AmqpQueue;
-import io.millrace.amqp.core.Held;
-import io.millrace.amqp.core.Message;
-import io.millrace.amqp.core.QueueWorker;
-import io.millrace.amqp.core.QueueWorker.Arrived;
+import io.millrace.amqp.consume.LeasedMessage;
+import io.millrace.amqp.consume.QueueWorker;
+import io.millrace.amqp.consume.QueueWorker.Arrived;
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.state.ReadAhead;
 import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.AmqpFrameWriter;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.FrameWriter;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.queue.worker.DeliveryWindow;
@@ -32,16 +32,16 @@ final class Subscriptions implements QueueWorker.Client {
     private static final String STREAM_OFFSET = "x-stream-offset";
     private static final String DIRECT_REPLY_TO = "amq.rabbitmq.reply-to";
 
-    private final Connection connection;
+    private final AmqpConnection connection;
     private final int channel;
     private final Outstanding outstanding;
     private final HeldMessages messages;
     private final PausableWindow window;
-    private final Map<String, Subscription> byTag = new HashMap<>();
-    private final Map<QueueWorker, Subscription> byWorker = new HashMap<>();
+    private final Map<String, AmqpConsumer> byTag = new HashMap<>();
+    private final Map<QueueWorker, AmqpConsumer> byWorker = new HashMap<>();
 
     /** Consumers whose cancel waits for the last message. */
-    private final Set<Subscription> cancelled = new HashSet<>();
+    private final Set<AmqpConsumer> cancelled = new HashSet<>();
 
     /** The ends of the sessions with auto-delete queues. */
     private final List<CompletableFuture<?>> autoDeleting = new ArrayList<>();
@@ -53,7 +53,7 @@ final class Subscriptions implements QueueWorker.Client {
 
     private boolean isEnded;
 
-    Subscriptions(Connection connection, int channel, Outstanding outstanding) {
+    Subscriptions(AmqpConnection connection, int channel, Outstanding outstanding) {
         this.connection = connection;
         this.channel = channel;
         this.outstanding = outstanding;
@@ -84,8 +84,8 @@ final class Subscriptions implements QueueWorker.Client {
             return;
         }
         common = qos.prefetchCount();
-        List<Subscription> counted = new ArrayList<>();
-        for (Subscription subscription : byWorker.values()) {
+        List<AmqpConsumer> counted = new ArrayList<>();
+        for (AmqpConsumer subscription : byWorker.values()) {
             if (common > 0 && subscription.count()) {
                 subscription.worker().drain(); // it has credit for more messages than fit
             } else {
@@ -93,16 +93,16 @@ final class Subscriptions implements QueueWorker.Client {
             }
         }
         int room = room();
-        for (Subscription subscription : counted) {
+        for (AmqpConsumer subscription : counted) {
             room = fill(subscription, room);
         }
     }
 
     /** Uses the room that a consumer has left. With a common limit the others are the first to get it. */
-    private void room(Subscription left) {
+    private void room(AmqpConsumer left) {
         int room = room();
         if (common > 0) {
-            for (Subscription each : List.copyOf(byWorker.values())) {
+            for (AmqpConsumer each : List.copyOf(byWorker.values())) {
                 if (each != left) {
                     room = fill(each, room);
                 }
@@ -133,7 +133,7 @@ final class Subscriptions implements QueueWorker.Client {
         connection.quotas().checkSession();
         AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(queueName), connection.id());
         QueueWorker worker = connection.services().queues().join(queue, method.exclusive(), connection.loop(), this);
-        Subscription subscription = new Subscription(
+        AmqpConsumer subscription = new AmqpConsumer(
                 tag,
                 worker,
                 !method.noAck(),
@@ -176,7 +176,7 @@ final class Subscriptions implements QueueWorker.Client {
 
     /** Stops a consumer. The reply follows its last message; what the client has not acked stays with the channel. */
     void cancel(ClientMethod.Cancel method) {
-        Subscription subscription = byTag.get(method.tag());
+        AmqpConsumer subscription = byTag.get(method.tag());
         if (subscription == null) {
             if (!method.noWait()) {
                 connection.send(channel, ServerMethod.cancelOk(method.tag()));
@@ -193,7 +193,7 @@ final class Subscriptions implements QueueWorker.Client {
 
     @Override
     public void drained(QueueWorker worker) {
-        Subscription subscription = byWorker.get(worker);
+        AmqpConsumer subscription = byWorker.get(worker);
         if (subscription != null && cancelled.remove(subscription)) {
             connection.await(channel, 0, worker.queue().name(), finish(subscription), done -> {
                 if (!subscription.isQuiet() && !isEnded) {
@@ -212,14 +212,14 @@ final class Subscriptions implements QueueWorker.Client {
      *
      * @return completes when an auto-delete queue without other consumers is deleted
      */
-    private CompletableFuture<?> finish(Subscription subscription) {
+    private CompletableFuture<?> finish(AmqpConsumer subscription) {
         CompletableFuture<?> deleted = forget(subscription);
         giveBackWaiting(subscription);
         messages.cancel(subscription);
         return deleted;
     }
 
-    private CompletableFuture<?> forget(Subscription subscription) {
+    private CompletableFuture<?> forget(AmqpConsumer subscription) {
         byTag.remove(subscription.tag());
         byWorker.remove(subscription.worker());
         return connection.services().queues().left(subscription.worker().queue());
@@ -227,7 +227,7 @@ final class Subscriptions implements QueueWorker.Client {
 
     @Override
     public void ended(QueueWorker worker) {
-        Subscription subscription = byWorker.get(worker);
+        AmqpConsumer subscription = byWorker.get(worker);
         if (subscription == null) {
             return;
         }
@@ -258,7 +258,7 @@ final class Subscriptions implements QueueWorker.Client {
 
     @Override
     public void delivered(QueueWorker worker, List<Arrived> arrived) {
-        Subscription subscription = byWorker.get(worker);
+        AmqpConsumer subscription = byWorker.get(worker);
         if (subscription == null || isEnded) {
             messages.release(Arrived.unsent(arrived));
             return;
@@ -272,7 +272,7 @@ final class Subscriptions implements QueueWorker.Client {
         }
     }
 
-    private void fill(Subscription subscription) {
+    private void fill(AmqpConsumer subscription) {
         fill(subscription, room());
     }
 
@@ -282,7 +282,7 @@ final class Subscriptions implements QueueWorker.Client {
      * @param room what the channel's common limit allows
      * @return the room that is left
      */
-    private int fill(Subscription subscription, int room) {
+    private int fill(AmqpConsumer subscription, int room) {
         ReadAhead<Arrived> ahead = subscription.ahead();
         if (ahead == null || isEnded || subscription.isOver()) {
             return room;
@@ -307,12 +307,12 @@ final class Subscriptions implements QueueWorker.Client {
         return left;
     }
 
-    private void look(Subscription subscription) {
+    private void look(AmqpConsumer subscription) {
         subscription.watch(false);
         fill(subscription);
     }
 
-    private void giveBackWaiting(Subscription subscription) {
+    private void giveBackWaiting(AmqpConsumer subscription) {
         ReadAhead<Arrived> ahead = subscription.ahead();
         if (ahead != null && ahead.isWaiting()) {
             messages.giveBack(subscription, ahead, List.of());
@@ -323,11 +323,11 @@ final class Subscriptions implements QueueWorker.Client {
         return connection.services().nanos().getAsLong();
     }
 
-    private void send(Subscription subscription, List<Arrived> some) {
+    private void send(AmqpConsumer subscription, List<Arrived> some) {
         for (Arrived one : some) {
             long tag = messages.add(subscription, one.held(), subscription.isAcked());
             Message message = one.message();
-            FrameWriter frames = FrameWriter.content(
+            AmqpFrameWriter frames = AmqpFrameWriter.content(
                     channel,
                     ServerMethod.deliver(
                             subscription.tag(), tag, one.isRedelivered(), message.exchange(), message.routingKey()),
@@ -341,11 +341,11 @@ final class Subscriptions implements QueueWorker.Client {
 
     /** A delivery that waits for the socket. */
     private final class Sent implements Outbox.Listener {
-        private final Subscription subscription;
-        private final Held held;
+        private final AmqpConsumer subscription;
+        private final LeasedMessage held;
         private final Reservation memory;
 
-        Sent(Subscription subscription, Held held, Reservation memory) {
+        Sent(AmqpConsumer subscription, LeasedMessage held, Reservation memory) {
             this.subscription = subscription;
             this.held = held;
             this.memory = memory;
@@ -366,7 +366,7 @@ final class Subscriptions implements QueueWorker.Client {
         }
     }
 
-    private boolean isActive(Subscription subscription) {
+    private boolean isActive(AmqpConsumer subscription) {
         return !isEnded && !cancelled.contains(subscription) && !subscription.isOver();
     }
 
@@ -380,7 +380,7 @@ final class Subscriptions implements QueueWorker.Client {
         List.copyOf(byWorker.values()).forEach(this::giveBackWaiting);
         isEnded = true;
         cancelled.clear();
-        for (Subscription subscription : List.copyOf(byTag.values())) {
+        for (AmqpConsumer subscription : List.copyOf(byTag.values())) {
             var unused = forget(subscription);
         }
         return CompletableFuture.allOf(autoDeleting.toArray(CompletableFuture[]::new));

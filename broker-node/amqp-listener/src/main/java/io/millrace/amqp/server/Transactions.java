@@ -1,8 +1,8 @@
 package io.millrace.amqp.server;
 
 import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.Frame;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import java.util.concurrent.CompletableFuture;
@@ -16,13 +16,13 @@ import java.util.function.Supplier;
  * @param settled completes when all that the channel has passed on is stored
  */
 record Transactions(
-        Connection connection,
+        AmqpConnection connection,
         int channel,
         Publishes publishes,
         HeldMessages messages,
         Supplier<CompletableFuture<Void>> settled) {
     /** Returns whether the method belongs here. */
-    boolean receive(Frame.OfMethod called) {
+    boolean receive(AmqpFrame.OfMethod called) {
         if (called.method() instanceof ClientMethod.TxSelect) {
             publishes.selectTransactions();
             messages.selectTransactions();

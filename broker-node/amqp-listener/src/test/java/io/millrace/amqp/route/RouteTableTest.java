@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 
 /** Where messages go. The random tables are compared with a model that tries each binding by itself. */
 final class RouteTableTest {
-    private static final List<Exchange.Type> TYPES =
-            List.of(Exchange.Type.DIRECT, Exchange.Type.FANOUT, Exchange.Type.TOPIC);
+    private static final List<ExchangeMatcher.Type> TYPES =
+            List.of(ExchangeMatcher.Type.DIRECT, ExchangeMatcher.Type.FANOUT, ExchangeMatcher.Type.TOPIC);
     private static final String[] WORDS = {"a", "b", "", "*", "#"};
 
     private static Binding queue(String queue, String key) {
@@ -40,7 +40,7 @@ final class RouteTableTest {
         for (String pattern : patterns) {
             bindings.add(queue(pattern, pattern));
         }
-        return new RouteTable(Map.of("x", new Exchange(Exchange.Type.TOPIC, false, null, bindings)));
+        return new RouteTable(Map.of("x", new ExchangeMatcher(ExchangeMatcher.Type.TOPIC, false, null, bindings)));
     }
 
     @Test
@@ -83,18 +83,21 @@ final class RouteTableTest {
         Map<String, @Nullable Object> present = new HashMap<>();
         present.put("n", null);
         assertThat(matches(present, Map.of("n", "anything"))).isTrue();
-        assertThat(Exchange.Type.HEADERS.problem(Map.of("x-match", "some"))).contains("Invalid x-match");
-        assertThat(Exchange.Type.HEADERS.problem(any)).isNull();
+        assertThat(ExchangeMatcher.Type.HEADERS.problem(Map.of("x-match", "some")))
+                .contains("Invalid x-match");
+        assertThat(ExchangeMatcher.Type.HEADERS.problem(any)).isNull();
     }
 
     private static boolean matches(Map<String, @Nullable Object> wanted, Map<String, @Nullable Object> headers) {
-        return new HeaderMatch(wanted).matches(new Search(new RoutedMessage(List.of(""), headers)));
+        return new HeadersCondition(wanted).matches(new Search(new RoutedMessage(List.of(""), headers)));
     }
 
     @Test
     void aMessageWithoutBindingTakesTheAlternateExchange() {
-        Exchange first = new Exchange(Exchange.Type.DIRECT, false, "others", List.of(queue("q", "a")));
-        Exchange others = new Exchange(Exchange.Type.FANOUT, true, "x", List.of(queue("rest", "")));
+        ExchangeMatcher first =
+                new ExchangeMatcher(ExchangeMatcher.Type.DIRECT, false, "others", List.of(queue("q", "a")));
+        ExchangeMatcher others =
+                new ExchangeMatcher(ExchangeMatcher.Type.FANOUT, true, "x", List.of(queue("rest", "")));
         RouteTable table = new RouteTable(Map.of("x", first, "others", others));
         assertThat(table.route("x", key("a"))).containsExactly("q");
         assertThat(table.route("x", key("b"))).containsExactly("rest");
@@ -105,9 +108,9 @@ final class RouteTableTest {
     @Seeds(200)
     void findsWhatTheModelFinds(long seed) {
         Random random = new Random(seed);
-        Map<String, Exchange.Type> types = new HashMap<>();
+        Map<String, ExchangeMatcher.Type> types = new HashMap<>();
         Map<String, List<Binding>> bindings = new HashMap<>();
-        Map<String, Exchange> exchanges = new HashMap<>();
+        Map<String, ExchangeMatcher> exchanges = new HashMap<>();
         for (int i = 0; i < 4; i++) {
             String name = "x" + i;
             types.put(name, TYPES.get(random.nextInt(TYPES.size())));
@@ -119,7 +122,7 @@ final class RouteTableTest {
                                 : queue("q" + random.nextInt(5), words(random)));
             }
             bindings.put(name, some);
-            exchanges.put(name, new Exchange(types.get(name), false, null, some));
+            exchanges.put(name, new ExchangeMatcher(types.get(name), false, null, some));
         }
         RouteTable table = new RouteTable(exchanges);
         for (int i = 0; i < 50; i++) {
@@ -143,7 +146,7 @@ final class RouteTableTest {
     private static void follow(
             String exchange,
             String key,
-            Map<String, Exchange.Type> types,
+            Map<String, ExchangeMatcher.Type> types,
             Map<String, List<Binding>> bindings,
             Set<String> seen,
             Set<String> queues) {
@@ -151,7 +154,7 @@ final class RouteTableTest {
             return;
         }
         for (Binding one : bindings.getOrDefault(exchange, List.of())) {
-            boolean isMatch = switch (types.getOrDefault(exchange, Exchange.Type.FANOUT)) {
+            boolean isMatch = switch (types.getOrDefault(exchange, ExchangeMatcher.Type.FANOUT)) {
                 case DIRECT -> one.key().equals(key);
                 case TOPIC -> isMatch(list(one.key()), list(key));
                 default -> true;

@@ -36,8 +36,8 @@ final class CodecTest {
         return Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(hex.replace(" ", "")));
     }
 
-    private static Frame read(ByteBuf in) {
-        Frame frame = new FrameReader(MAX_FRAME).next(in);
+    private static AmqpFrame read(ByteBuf in) {
+        AmqpFrame frame = new AmqpFrameReader(MAX_FRAME).next(in);
         assertThat(in.isReadable()).isFalse();
         return Objects.requireNonNull(frame);
     }
@@ -50,7 +50,7 @@ final class CodecTest {
     }
 
     private static ClientMethod read(com.rabbitmq.client.Method method) throws IOException {
-        Frame.OfMethod frame = (Frame.OfMethod) read(Unpooled.wrappedBuffer(theirs(method)));
+        AmqpFrame.OfMethod frame = (AmqpFrame.OfMethod) read(Unpooled.wrappedBuffer(theirs(method)));
         assertThat(frame.channel()).isEqualTo(3);
         return frame.method();
     }
@@ -58,12 +58,12 @@ final class CodecTest {
     @Test
     void fixedFrames() {
         ByteBuf out = Unpooled.buffer();
-        FrameWriter.method(1, ServerMethod.declareOk("q", 2, 3)).writeTo(out);
+        AmqpFrameWriter.method(1, ServerMethod.declareOk("q", 2, 3)).writeTo(out);
         assertThat(ByteBufUtil.hexDump(out))
                 .isEqualTo("01" + "0001" + "0000000e" + "0032000b" + "0171" + "00000002" + "00000003" + "ce");
 
         out.clear();
-        FrameWriter.content(
+        AmqpFrameWriter.content(
                         1, ServerMethod.deliver("c", 5, true, "", "q"), Properties.none(), "hello".getBytes(UTF_8), 11)
                 .writeTo(out);
         assertThat(ByteBufUtil.hexDump(out))
@@ -74,8 +74,8 @@ final class CodecTest {
                         + "03" + "0001" + "00000002" + "6c6f" + "ce");
 
         assertThat(read(hex("01 0001 0000000d 003c0050 0000000000000007 01 ce")))
-                .isEqualTo(new Frame.OfMethod(1, 60 << 16 | 80, new ClientMethod.Ack(7, true)));
-        assertThat(read(hex("08 0000 00000000 ce"))).isEqualTo(new Frame.OfHeartbeat(0));
+                .isEqualTo(new AmqpFrame.OfMethod(1, 60 << 16 | 80, new ClientMethod.Ack(7, true)));
+        assertThat(read(hex("08 0000 00000000 ce"))).isEqualTo(new AmqpFrame.OfHeartbeat(0));
     }
 
     @Test
@@ -254,16 +254,17 @@ final class CodecTest {
         byte[] body = new byte[100];
         new Random(1).nextBytes(body);
         for (int piece = 1; piece < 60; piece++) {
-            FrameWriter writer = FrameWriter.content(1, ServerMethod.ack(1, false), Properties.none(), body, 33);
-            FrameReader reader = new FrameReader(33);
+            AmqpFrameWriter writer =
+                    AmqpFrameWriter.content(1, ServerMethod.ack(1, false), Properties.none(), body, 33);
+            AmqpFrameReader reader = new AmqpFrameReader(33);
             ByteBuf received = Unpooled.buffer();
             ByteBuf parts = Unpooled.buffer();
             while (writer.remaining() > 0) {
                 ByteBuf chunk = Unpooled.buffer(piece, piece);
                 writer.writeTo(chunk);
                 received.writeBytes(chunk);
-                for (Frame frame = reader.next(received); frame != null; frame = reader.next(received)) {
-                    if (frame instanceof Frame.OfBody part) {
+                for (AmqpFrame frame = reader.next(received); frame != null; frame = reader.next(received)) {
+                    if (frame instanceof AmqpFrame.OfBody part) {
                         parts.writeBytes(part.bytes());
                     }
                 }
@@ -275,11 +276,11 @@ final class CodecTest {
 
     @Test
     void frameLimits() {
-        FrameReader frames = new FrameReader(4_096);
+        AmqpFrameReader frames = new AmqpFrameReader(4_096);
         ByteBuf large = hex("03 0001 00001001"); // 4,097 bytes: 8 more than agreed are accepted
         assertThatThrownBy(() -> frames.next(large)).hasMessageContaining("the agreed maximum is 4096");
         assertThat(frames.next(hex("02 0001 00001000"))).isNull();
-        assertThatThrownBy(() -> new FrameReader(MAX_FRAME).next(hex("01 0001 00008001")))
+        assertThatThrownBy(() -> new AmqpFrameReader(MAX_FRAME).next(hex("01 0001 00008001")))
                 .hasMessage("a method has 32769 bytes; the maximum is 32768");
         assertThatThrownBy(() -> frames.next(hex("03 0001 7fffffff"))).isInstanceOf(AmqpException.class);
         assertThatThrownBy(() -> frames.next(hex("08 0000 00000000 00"))).hasMessageContaining("206");
@@ -332,8 +333,8 @@ final class CodecTest {
             }
             ByteBuf in = Unpooled.wrappedBuffer(bytes, 0, random.nextInt(bytes.length + 1));
             try {
-                Frame frame = new FrameReader(MAX_FRAME).next(in);
-                if (frame instanceof Frame.OfHeader header) {
+                AmqpFrame frame = new AmqpFrameReader(MAX_FRAME).next(in);
+                if (frame instanceof AmqpFrame.OfHeader header) {
                     var unused = Properties.read(header.properties());
                 }
             } catch (AmqpException e) {

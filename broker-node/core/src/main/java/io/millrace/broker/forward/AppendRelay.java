@@ -32,7 +32,7 @@ public final class AppendRelay {
     private final @Nullable Origin origin = Origin.current();
     private final Forwarding forwarding;
     private final Outcomes outcomes;
-    private final Traffic traffic;
+    private final ForwardedTraffic traffic;
     private final Runnable onReady;
     private final LongSupplier nanos;
     private final Object lock = new Object();

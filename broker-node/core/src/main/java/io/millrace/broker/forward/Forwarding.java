@@ -72,7 +72,7 @@ public final class Forwarding implements AutoCloseable {
     private final Context calls;
 
     private final Outcomes outcomes;
-    private final Traffic traffic = new Traffic();
+    private final ForwardedTraffic traffic = new ForwardedTraffic();
     private final LongSupplier nanos;
 
     public Forwarding(
@@ -308,7 +308,7 @@ public final class Forwarding implements AutoCloseable {
         return broker == self;
     }
 
-    public Traffic traffic() {
+    public ForwardedTraffic traffic() {
         return traffic;
     }
 

@@ -106,6 +106,11 @@ public final class Origin extends CallCredentials {
         }
     }
 
+    /** Runs a task whose calls to other brokers are made for this caller. */
+    public static <V> V as(Caller caller, Supplier<V> task) {
+        return within(in(Context.ROOT, caller, null), task);
+    }
+
     /** Returns the origin of the call that is served on this thread; null: its client has no login and no namespace. */
     static @Nullable Origin current() {
         return KEY.get();

@@ -29,7 +29,7 @@ final class RemoteReading implements Reading {
     private final @Nullable Origin origin = Origin.current();
     private final Forwarding forwarding;
     private final Outcomes outcomes;
-    private final Traffic traffic;
+    private final ForwardedTraffic traffic;
     private final AtomicBoolean isReadable = new AtomicBoolean();
     private final CompletableFuture<@Nullable FetchResponse> answer = new CompletableFuture<>();
     private final Object lock = new Object();

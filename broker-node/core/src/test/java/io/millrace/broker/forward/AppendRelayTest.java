@@ -54,7 +54,7 @@ final class AppendRelayTest {
             128,
             Context.ROOT,
             System::nanoTime);
-    private final Traffic traffic = forwarding.traffic();
+    private final ForwardedTraffic traffic = forwarding.traffic();
     private final AppendRelay relay = forwarding.appends(readied::incrementAndGet);
     private @Nullable Server server;
 

@@ -1,6 +1,5 @@
 package io.millrace.broker.member;
 
-import io.grpc.MethodDescriptor;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -196,7 +195,8 @@ final class PlacementLoop {
                     .setSource(copy.leader())
                     .setMetadataVersion(current.version())
                     .build();
-            call(copy.seat().broker(), PeerServiceGrpc.getCopyReplicaMethod(), request, OPEN_NANOS);
+            brokers.callBroker(
+                    copy.seat().broker(), PeerServiceGrpc.getCopyReplicaMethod(), request, after(OPEN_NANOS));
         } else if (step instanceof Step.Add add) {
             // The new member receives this version of the placement, so that an older order cannot close it any more.
             open(add.shard(), add.seat(), 0, current);
@@ -213,13 +213,14 @@ final class PlacementLoop {
                     .setShard(handOver.shard())
                     .setTo(StatusCodec.seat(to))
                     .build();
-            call(handOver.leader(), PeerServiceGrpc.getHandOverMethod(), request, HAND_OVER_NANOS);
+            brokers.callBroker(handOver.leader(), PeerServiceGrpc.getHandOverMethod(), request, after(HAND_OVER_NANOS));
         } else if (step instanceof Step.Close close) {
             CloseReplicaRequest request = CloseReplicaRequest.newBuilder()
                     .setShard(close.shard())
                     .setMetadataVersion(current.version())
                     .build();
-            call(close.seat().broker(), PeerServiceGrpc.getCloseReplicaMethod(), request, OPEN_NANOS);
+            brokers.callBroker(
+                    close.seat().broker(), PeerServiceGrpc.getCloseReplicaMethod(), request, after(OPEN_NANOS));
         }
     }
 
@@ -227,7 +228,7 @@ final class PlacementLoop {
         ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setShard(shard);
         from.forEach(voter -> request.addFrom(StatusCodec.seat(voter)));
         to.forEach(voter -> request.addTo(StatusCodec.seat(voter)));
-        call(leader, PeerServiceGrpc.getChangeMembersMethod(), request.build(), CHANGE_NANOS);
+        brokers.callBroker(leader, PeerServiceGrpc.getChangeMembersMethod(), request.build(), after(CHANGE_NANOS));
     }
 
     private void open(int shard, Seat seat, long damage, ClusterImage current) {
@@ -236,11 +237,11 @@ final class PlacementLoop {
                 .setDamage(damage)
                 .setMetadataVersion(current.version())
                 .build();
-        call(seat.broker(), PeerServiceGrpc.getOpenReplicaMethod(), request, OPEN_NANOS);
+        brokers.callBroker(seat.broker(), PeerServiceGrpc.getOpenReplicaMethod(), request, after(OPEN_NANOS));
     }
 
-    private <Q> void call(int broker, MethodDescriptor<Q, ?> method, Q request, long timeoutNanos) {
-        var unused = brokers.callBroker(broker, method, request, nanos.getAsLong() + timeoutNanos);
+    private long after(long timeoutNanos) {
+        return nanos.getAsLong() + timeoutNanos;
     }
 
     private static List<RaftVoter> voters(Set<Seat> wanted, Map<Seat, RaftVoter> seats) {

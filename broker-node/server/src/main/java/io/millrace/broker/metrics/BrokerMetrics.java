@@ -6,7 +6,7 @@ import io.millrace.broker.clean.Compactions;
 import io.millrace.broker.copy.ReplicaCopies;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
-import io.millrace.broker.forward.Traffic;
+import io.millrace.broker.forward.ForwardedTraffic;
 import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
@@ -211,7 +211,7 @@ public final class BrokerMetrics {
                 copies::readBytes);
     }
 
-    public static void forwarded(Metrics metrics, Traffic traffic) {
+    public static void forwarded(Metrics metrics, ForwardedTraffic traffic) {
         metrics.counter(
                 "millrace.forwarded.requests",
                 "Requests of clients passed on to other brokers since the start",

@@ -1,0 +1,59 @@
+package io.millrace.amqp;
+
+import io.millrace.amqp.publish.DeadLetterMoves;
+import io.millrace.amqp.publish.Publisher;
+import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.topology.AmqpQueues;
+import io.millrace.amqp.topology.ExchangesByVhost;
+import io.millrace.amqp.topology.UnusedQueues;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.queue.QueueListener;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+
+/** What the leader of a queue does for it without a request: dead letters, and the end of unused queues. Thread safe. */
+public final class QueueMaintenance implements QueueListener {
+    private final DeadLetterMoves deadLetters;
+    private final UnusedQueues unused;
+    private final AmqpQueues queues;
+    private final AtomicBoolean isLooking = new AtomicBoolean();
+
+    /** @param calls runs calls that block */
+    public QueueMaintenance(
+            Core core,
+            AmqpQueues queues,
+            ExchangesByVhost exchanges,
+            QueueRouter router,
+            Publisher publisher,
+            Executor calls,
+            LongSupplier nanos) {
+        this.deadLetters = new DeadLetterMoves(core.queues(), queues, exchanges, router, publisher, calls, nanos);
+        this.queues = queues;
+        this.unused = new UnusedQueues(core.partitions(), queues, router, nanos);
+    }
+
+    @Override
+    public void died(QualifiedName queue) {
+        deadLetters.begin(queue);
+    }
+
+    @Override
+    public void joined(UUID queue) {
+        unused.used(queue);
+    }
+
+    /** Deletes the queues whose {@code x-expires} has passed, or whose clients are lost. To be called several times a second. */
+    public void deleteUnused() {
+        if (isLooking.compareAndSet(false, true)) {
+            try {
+                unused.look();
+                queues.deleteOrphans();
+            } finally {
+                isLooking.set(false);
+            }
+        }
+    }
+}

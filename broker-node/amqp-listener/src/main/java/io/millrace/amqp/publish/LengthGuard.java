@@ -1,0 +1,122 @@
+package io.millrace.amqp.publish;
+
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.RemoteQueues;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.netty.channel.EventLoop;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses messages for a queue that is full, if the queue is declared so ({@code x-overflow=reject-publish}). It asks
+ * the queue's leader how many messages wait, and passes on as many as fit. The next ones wait until these are stored.
+ * What arrives through other brokers at the same time may exceed the limit. All of its state belongs to one event loop.
+ */
+final class LengthGuard {
+    private static final String LIMIT = "x-max-length";
+    private static final int PAUSE_MILLIS = 20;
+
+    private final AmqpQueue queue;
+    private final QueueRouter router;
+    private final EventLoop loop;
+    private final Executor calls;
+    private final Deque<Waiter> waiting = new ArrayDeque<>();
+    private boolean isBusy;
+
+    /** @param append stores the message, and calls its argument once with the result */
+    private record Waiter(Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {}
+
+    /** @param calls runs calls that block */
+    LengthGuard(AmqpQueue queue, QueueRouter router, EventLoop loop, Executor calls) {
+        this.queue = queue;
+        this.router = router;
+        this.loop = loop;
+        this.calls = calls;
+    }
+
+    /** Whether a message was refused because its queue is full. */
+    static boolean isRefusal(Fault fault) {
+        return fault.detail() instanceof Fault.LimitHit hit && hit.name().equals(LIMIT);
+    }
+
+    /** Adds a message. Any thread. */
+    void add(Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {
+        loop.execute(() -> {
+            waiting.add(new Waiter(append, answer));
+            next();
+        });
+    }
+
+    private void next() {
+        if (isBusy || waiting.isEmpty()) {
+            return;
+        }
+        isBusy = true;
+        List<Waiter> some = List.copyOf(waiting);
+        waiting.clear();
+        look(some, false);
+    }
+
+    /** @param isSecond whether the queue was full a moment ago: an ack may have been on its way then */
+    private void look(List<Waiter> some, boolean isSecond) {
+        var unused = CompletableFuture.completedFuture(queue)
+                .thenApplyAsync(router::status, calls)
+                .whenComplete((status, failure) -> loop.execute(() -> {
+                    if (failure == null && !isSecond && room(status) < some.size()) {
+                        lookAgain(some);
+                    } else if (failure == null) {
+                        pass(some, room(status));
+                    } else {
+                        Fault fault = Waiting.faultOf(failure, queue.name());
+                        some.forEach(waiter -> waiter.answer().accept(fault));
+                        end();
+                    }
+                }));
+    }
+
+    private void lookAgain(List<Waiter> some) {
+        var unused = loop.schedule(() -> look(some, true), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private int room(RemoteQueues.Status status) {
+        long ready = Math.max(0, status.pending() - status.leased());
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(0, queue.declared().maxLength() - ready));
+    }
+
+    private void pass(List<Waiter> some, int room) {
+        int fitting = Math.min(some.size(), room);
+        List<CompletableFuture<?>> stored = new ArrayList<>();
+        for (Waiter waiter : some.subList(0, fitting)) {
+            CompletableFuture<Void> one = new CompletableFuture<>();
+            stored.add(one);
+            waiter.append().accept(fault -> {
+                waiter.answer().accept(fault);
+                one.complete(null);
+            });
+        }
+        Fault full = Fault.of(
+                ErrorCode.OVERLOADED,
+                queue.entry().resource(),
+                "The queue is full, and was declared with x-overflow=reject-publish.",
+                new Fault.LimitHit(
+                        LIMIT, queue.declared().maxLength(), queue.declared().maxLength() + some.size() - fitting));
+        some.subList(fitting, some.size()).forEach(waiter -> waiter.answer().accept(full));
+        var unused = CompletableFuture.allOf(stored.toArray(CompletableFuture[]::new))
+                .thenRun(() -> loop.execute(this::end));
+    }
+
+    private void end() {
+        isBusy = false;
+        next();
+    }
+}

@@ -1,0 +1,194 @@
+package io.millrace.amqp.publish;
+
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Message;
+import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.wire.Properties;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Lane;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.netty.channel.EventLoopGroup;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Appends the messages of all clients to the topics of their queues. Thread safe. */
+public final class Publisher {
+    private final Core core;
+    private final QueueRouter router;
+    private final EventLoopGroup loops;
+    private final Executor calls;
+    private final InstantSource clock;
+    private final LongSupplier nanos;
+    /**
+     * Limits the batches of all queues, since each queue copies a message. It is separate from the broker's admission, of which
+     * the waiting messages may hold all.
+     */
+    private final Admission batchMemory;
+
+    private final FullQueues full = new FullQueues();
+    private final Map<UUID, BatchSender> senders = new ConcurrentHashMap<>();
+    private final Map<UUID, LengthGuard> guards = new ConcurrentHashMap<>();
+
+    /** The queues that have stored messages with an expiration since the last {@link #reportExpiring}, by topic. */
+    private final Map<UUID, AmqpQueue> expiring = new ConcurrentHashMap<>();
+
+    /** @param calls runs calls that block */
+    public Publisher(
+            Core core,
+            QueueRouter router,
+            EventLoopGroup loops,
+            Executor calls,
+            InstantSource clock,
+            LongSupplier nanos) {
+        this.core = core;
+        this.batchMemory = new Admission(core.admission().limitBytes(Lane.APPEND), 0, Duration.ZERO);
+        this.router = router;
+        this.loops = loops;
+        this.calls = calls;
+        this.clock = clock;
+        this.nanos = nanos;
+    }
+
+    /**
+     * Appends a message to each of some queues, of which there is at least one.
+     *
+     * @param stored called once, on any thread, when all queues have the message, or with the first fault
+     */
+    public void publish(List<AmqpQueue> queues, Message message, Properties read, Consumer<@Nullable Fault> stored) {
+        if (queues.size() == 1) {
+            publish(queues.get(0), message, read, stored);
+            return;
+        }
+        AtomicInteger open = new AtomicInteger(queues.size());
+        AtomicReference<@Nullable Fault> first = new AtomicReference<>();
+        for (AmqpQueue queue : queues) {
+            publish(queue, message, read, fault -> {
+                first.compareAndSet(null, fault);
+                if (open.decrementAndGet() == 0) {
+                    stored.accept(first.get());
+                }
+            });
+        }
+    }
+
+    /**
+     * Appends a message. The messages that one thread publishes to a queue keep their order.
+     *
+     * @param read what {@code message} has as properties
+     * @param stored called once, on any thread, when a majority of disks has the message, or with the fault
+     */
+    private void publish(AmqpQueue queue, Message message, Properties read, Consumer<@Nullable Fault> stored) {
+        UUID topic = queue.topic().id();
+        BatchSender sender = sender(queue.topic());
+        boolean expires = read.expiration() != null;
+        Consumer<@Nullable Fault> outcome = fault -> {
+            if (expires && !queue.entry().settings().limits().areSet()) {
+                expiring.put(topic, queue);
+            }
+            // A deleted queue has dropped its messages.
+            stored.accept(fault == null || router.exists(queue) ? fault : null);
+        };
+        if (queue.declared().refusesSurplus()) {
+            guards.computeIfAbsent(topic, id -> new LengthGuard(queue, router, loops.next(), calls))
+                    .add(done -> sender.add(message.body(), message.headers(queue, read), done), outcome);
+        } else {
+            sender.add(message.body(), message.headers(queue, read), outcome);
+        }
+    }
+
+    private BatchSender sender(Topic topic) {
+        BatchSender known = senders.get(topic.id());
+        return known != null
+                ? known
+                : senders.computeIfAbsent(
+                        topic.id(),
+                        id -> new BatchSender(
+                                new QueueTopic(topic), router.retry(topic), batchMemory, loops.next(), clock, nanos));
+    }
+
+    /** Whether a message was not stored because a queue is full, and refuses further messages. */
+    public static boolean isRefusal(Fault fault) {
+        return LengthGuard.isRefusal(fault);
+    }
+
+    private final class QueueTopic implements BatchSender.Target {
+        private final Topic topic;
+
+        QueueTopic(Topic topic) {
+            this.topic = topic;
+        }
+
+        @Override
+        public CompletableFuture<?> append(ByteBuffer batch, long deadlineNanos) {
+            return router.append(topic, batch, deadlineNanos);
+        }
+
+        @Override
+        public CompletableFuture<Long> newProducer() {
+            return CompletableFuture.supplyAsync(() -> core.producerIds().next(Caller.anonymous("")), calls);
+        }
+
+        /** The leader may learn of a new queue, and create its partition, a moment later than this broker. */
+        @Override
+        public boolean isRetryable(Fault fault) {
+            boolean isNew = fault.code() == ErrorCode.UNKNOWN_TOPIC || fault.code() == ErrorCode.UNKNOWN_PARTITION;
+            return fault.code().retry() != ErrorCode.Retry.NEVER
+                    || (isNew && core.partitions().image().topic(topic.id()) != null);
+        }
+
+        @Override
+        public void isFull(boolean isFull) {
+            if (isFull) {
+                full.refused(topic.id());
+            } else {
+                full.stored(topic.id());
+            }
+        }
+    }
+
+    /** Whether publishers have to wait, because a disk is full. */
+    public boolean isBlocked() {
+        return full.areAny();
+    }
+
+    /** Sets the listener, which any thread calls after {@link #isBlocked} has become true. */
+    public void onBlocked(Runnable listener) {
+        full.listen(listener);
+    }
+
+    /**
+     * Has the leaders look for messages with an expiration. A queue without limits and consumers is idle otherwise. To be
+     * called several times a second.
+     */
+    public void reportExpiring() {
+        for (UUID topic : List.copyOf(expiring.keySet())) {
+            AmqpQueue queue = expiring.remove(topic);
+            // A publish must not delay x-expires. Such a queue ends, or its use has the same effect.
+            if (queue != null && queue.declared().expiresMillis() < 0) {
+                router.use(queue);
+            }
+        }
+    }
+
+    /** Forgets the queues that no longer exist. To be called now and then. */
+    public void tidy() {
+        senders.keySet().removeIf(topic -> core.partitions().image().topic(topic) == null);
+        guards.keySet().retainAll(senders.keySet());
+    }
+}

@@ -1,0 +1,298 @@
+package io.millrace.amqp.queue;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.fetch.Fetches.StartPoint;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.frontend.FrontEndContext;
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.Retry;
+import io.millrace.broker.leader.RetryPolicy;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Numbers;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.admin.QueueAdmin;
+import io.millrace.broker.queue.admin.QueueHistory;
+import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.millrace.replication.state.NewBatch;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs operations at the leader of a queue, which is this broker or another one. Thread safe. */
+public final class QueueRouter {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueRouter.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private final Core core;
+    private final LeaderClient leaders;
+    private final Executor calls;
+    private final LongSupplier nanos;
+
+    /** Null: the broker is standalone. */
+    private final @Nullable RemoteQueues others;
+
+    public QueueRouter(Core core, FrontEndContext context) {
+        Forwarding forwarding = context.forwarding();
+        this.core = core;
+        this.leaders = context.leaders();
+        this.calls = context.calls();
+        this.nanos = context.nanos();
+        this.others = forwarding == null ? null : new RemoteQueues(forwarding, core.partitions(), core.logins());
+    }
+
+    /** Returns the backoff of a new operation on the topic of a queue. */
+    public Retry retry(Topic topic) {
+        return leaders.retry(Partitions.shardOf(topic, 0));
+    }
+
+    private int leader(Topic topic) {
+        return others == null ? Forwarding.HERE : others.leader(topic);
+    }
+
+    /** Returns the caller for the core. The listener has checked the client's rights. */
+    public static Caller caller(Namespace namespace) {
+        return Caller.anonymous("").in(namespace);
+    }
+
+    /** Whether this broker leads a queue, or no leader is known. */
+    public boolean isLedHere(AmqpQueue queue) {
+        return leader(queue.topic()) == Forwarding.HERE;
+    }
+
+    /** Whether this broker leads a queue and knows that. */
+    public boolean isSurelyLedHere(AmqpQueue queue) {
+        return core.partitions().routes().elsewhere(Partitions.shardOf(queue.topic(), 0), "") == null;
+    }
+
+    /** Appends a batch. The future fails with a {@link io.millrace.error.FaultException}. */
+    public CompletableFuture<?> append(Topic topic, ByteBuffer batch, long deadlineNanos) {
+        int leader = leader(topic);
+        return leader == Forwarding.HERE
+                ? core.appends()
+                        .append(
+                                caller(topic.namespace()),
+                                topic.id(),
+                                topic.name(),
+                                0,
+                                batch,
+                                NewBatch.ANY_END,
+                                deadlineNanos)
+                : others().append(leader, topic, batch, deadlineNanos);
+    }
+
+    /**
+     * Returns the way of a queue's workers.
+     *
+     * @param isPolling they do not count as consumers
+     */
+    public QueueLeader workers(AmqpQueue queue, boolean isPolling) {
+        return new QueueLeader() {
+            @Override
+            public int leader() {
+                return QueueRouter.this.leader(queue.topic());
+            }
+
+            @Override
+            public boolean hasLeader() {
+                return core.partitions()
+                                .leader(Partitions.shardOf(queue.topic(), 0))
+                                .broker()
+                        != LeaderTable.UNKNOWN;
+            }
+
+            @Override
+            public void listen(Runnable listener) {
+                core.partitions().listen(listener);
+            }
+
+            @Override
+            public void unlisten(Runnable listener) {
+                core.partitions().unlisten(listener);
+            }
+
+            @Override
+            public Retry retry() {
+                return QueueRouter.this.retry(queue.topic());
+            }
+
+            @Override
+            public boolean exists() {
+                return QueueRouter.this.exists(queue);
+            }
+
+            @Override
+            public QueueDispatch.Session join(int leader, UUID worker, WorkerListener line) {
+                if (!exists()) { // another queue may have its name by now
+                    throw deleted(queue);
+                }
+                return leader == Forwarding.HERE
+                        ? core.queues()
+                                .dispatch()
+                                .join(
+                                        caller(queue.topic().namespace()),
+                                        queue.name(),
+                                        worker,
+                                        WorkerOptions.polling(isPolling),
+                                        line)
+                        : others().join(leader, queue.qualifiedName(), worker, isPolling, line);
+            }
+        };
+    }
+
+    /** Lets the leader know that a client uses the queue. The leader then also looks for messages that expire. */
+    public void use(AmqpQueue queue) {
+        try {
+            workers(queue, true)
+                    .join(leader(queue.topic()), UUID.randomUUID(), new Visitor())
+                    .left();
+        } catch (FaultException e) {
+            LOG.debug(
+                    "The leader of queue {} is being replaced. The next one measures the time from its start",
+                    queue.name(),
+                    e);
+        }
+    }
+
+    /** A worker that takes no messages. */
+    private static final class Visitor implements WorkerListener {
+        @Override
+        public void deliver(long asOfPing, List<Delivery> deliveries) {}
+
+        @Override
+        public void drained() {}
+
+        @Override
+        public void moved() {}
+
+        @Override
+        public void end(Fault why) {}
+    }
+
+    /** Returns the state of a queue at its leader. Blocks. */
+    public RemoteQueues.Status status(AmqpQueue queue) {
+        return atLeader(
+                queue,
+                deadline -> requireLed(queue, statusHere(queue)),
+                (broker, deadline) -> requireLed(queue, others().status(broker, queue.qualifiedName(), deadline)));
+    }
+
+    private static RemoteQueues.Status requireLed(AmqpQueue queue, RemoteQueues.Status status) {
+        if (status.reason() == QueueReason.LED_ELSEWHERE) {
+            throw Fault.of(
+                            ErrorCode.SHARD_UNAVAILABLE,
+                            queue.entry().resource(),
+                            "The queue currently has no leader. Retry the request.")
+                    .asException();
+        }
+        return status;
+    }
+
+    private RemoteQueues.Status statusHere(AmqpQueue queue) {
+        QueueAdmin admin = core.queues().admin();
+        QueueAdmin.Named named = new QueueAdmin.Named(queue.topic(), queue.entry());
+        long pending = admin.standings(named).stream()
+                .mapToLong(standing -> admin.pending(named, standing))
+                .sum();
+        QueueReason.Standing standing = explained(queue).join();
+        return new RemoteQueues.Status(pending, standing.leased(), standing.consumers(), standing.reason());
+    }
+
+    private CompletableFuture<QueueReason.Standing> explained(AmqpQueue queue) {
+        return core.queues()
+                .dispatch()
+                .explain(caller(queue.topic().namespace()), queue.name(), Numbers.ALL)
+                .thenApply(all -> all.get(0));
+    }
+
+    /** Returns why a queue delivers nothing at the moment. The future fails if the queue is being deleted. */
+    public CompletableFuture<QueueReason> reason(AmqpQueue queue) {
+        if (leader(queue.topic()) != Forwarding.HERE) {
+            return CompletableFuture.completedFuture(queue)
+                    .thenApplyAsync(any -> status(queue).reason(), calls);
+        }
+        return standingHere(queue).thenApply(QueueReason.Standing::reason);
+    }
+
+    /** Returns what this broker knows of a queue's delivery. The future fails if the queue is being deleted. */
+    public CompletableFuture<QueueReason.Standing> standingHere(AmqpQueue queue) {
+        try {
+            return explained(queue);
+        } catch (FaultException e) {
+            return CompletableFuture.failedFuture(Replies.noQueue(queue.qualifiedName()));
+        }
+    }
+
+    /** Drops the messages that wait, and returns their number. Blocks. */
+    public long purge(AmqpQueue queue) {
+        return atLeader(
+                queue,
+                deadline -> new QueueHistory(core.queues().admin())
+                        .purge(
+                                caller(queue.topic().namespace()),
+                                queue.name(),
+                                -1,
+                                new StartPoint.AtEnd(),
+                                false,
+                                deadline),
+                (broker, deadline) -> others().purge(broker, queue.qualifiedName(), deadline));
+    }
+
+    public boolean exists(AmqpQueue queue) {
+        Topic topic = core.partitions().image().topic(queue.topic().id());
+        QueueEntry entry = topic == null ? null : topic.queues().get(queue.name());
+        return entry != null && entry.state() == QueueEntry.State.LIVE;
+    }
+
+    /** Retries a call while the leader changes, or has not created the queue or its partition yet. Blocks. */
+    private <T> T atLeader(AmqpQueue queue, LongFunction<T> local, LeaderClient.RemoteAttempt<T> remote) {
+        long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
+        RetryPolicy policy = RetryPolicy.of(fault -> isTransient(fault.code()) && exists(queue), deadline);
+        try {
+            return leaders.call(Partitions.shardOf(queue.topic(), 0), policy, () -> local.apply(deadline), remote);
+        } catch (FaultException e) {
+            throw exists(queue) ? e : deleted(queue);
+        }
+    }
+
+    private static boolean isTransient(ErrorCode code) {
+        return code.retry() != ErrorCode.Retry.NEVER
+                || code == ErrorCode.UNKNOWN_QUEUE
+                || code == ErrorCode.UNKNOWN_PARTITION;
+    }
+
+    private static FaultException deleted(AmqpQueue queue) {
+        return Fault.of(ErrorCode.UNKNOWN_QUEUE, queue.entry().resource(), "The queue was deleted.")
+                .asException();
+    }
+
+    /** Ends all calls to other brokers. */
+    public void close() {
+        if (others != null) {
+            others.close();
+        }
+    }
+
+    private RemoteQueues others() {
+        return Objects.requireNonNull(others, "a standalone broker leads all queues");
+    }
+}

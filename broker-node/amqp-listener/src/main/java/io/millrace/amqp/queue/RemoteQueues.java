@@ -1,0 +1,173 @@
+package io.millrace.amqp.queue;
+
+import com.google.common.collect.Maps;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.UnsafeByteOperations;
+import io.millrace.broker.access.Access;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Credential;
+import io.millrace.broker.forward.AppendRelay;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.forward.Origin;
+import io.millrace.broker.login.Logins;
+import io.millrace.broker.metadata.exchange.NamespaceSet;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.error.FaultCodec;
+import io.millrace.error.FaultException;
+import io.millrace.v1.DescribeQueueRequest;
+import io.millrace.v1.ExplainQueueRequest;
+import io.millrace.v1.ProducePart;
+import io.millrace.v1.ProduceResult;
+import io.millrace.v1.PurgeQueueRequest;
+import io.millrace.v1.QueuePartition;
+import io.millrace.v1.QueuePartitionReason;
+import io.millrace.v1.QueueServiceGrpc;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+
+/**
+ * Translates operations on queues that other brokers lead into calls of their client API. These queues have topics with
+ * one partition. Thread safe.
+ */
+public final class RemoteQueues {
+    private final Forwarding forwarding;
+    private final Partitions partitions;
+
+    /** The calls are those of this broker, which has checked the permissions of its clients. */
+    private final Caller own;
+
+    private final ReentrantLock lock = new ReentrantLock();
+
+    @GuardedBy("lock")
+    private final Map<Namespace, AppendRelay> appends = new HashMap<>();
+
+    RemoteQueues(Forwarding forwarding, Partitions partitions, Logins logins) {
+        this.forwarding = forwarding.view();
+        this.partitions = partitions;
+        this.own = logins.isPossible()
+                ? logins.checked(Access.LOCAL_ADMINISTRATOR, "", new Credential.Checked())
+                : Caller.anonymous("");
+    }
+
+    /** Runs a task whose calls are in a namespace. */
+    private <V> V within(Namespace namespace, Supplier<V> task) {
+        return Origin.as(own.in(namespace), task);
+    }
+
+    /** Returns the relay of a namespace. Ends those of deleted namespaces before it adds one. */
+    @GuardedBy("lock")
+    private AppendRelay appends(Namespace namespace) {
+        AppendRelay relay = appends.get(namespace);
+        if (relay == null) {
+            NamespaceSet existing = partitions.image().namespaces();
+            Map<Namespace, AppendRelay> ofDeleted = Maps.filterKeys(appends, known -> !existing.contains(known));
+            ofDeleted.values().forEach(AppendRelay::end);
+            ofDeleted.clear();
+            relay = within(namespace, () -> forwarding.appends(() -> {}));
+            appends.put(namespace, relay);
+        }
+        return relay;
+    }
+
+    /**
+     * The state of a queue at its leader.
+     *
+     * @param pending unfinished messages, with those that workers have
+     * @param consumers workers at all brokers that wait for messages
+     */
+    public record Status(long pending, long leased, int consumers, QueueReason reason) {}
+
+    /** Returns the other broker that leads the queues of a topic, or {@link Forwarding#HERE}. */
+    int leader(Topic topic) {
+        return partitions.image().topic(topic.id()) == null
+                ? Forwarding.HERE
+                : forwarding.leader(Partitions.shardOf(topic, 0));
+    }
+
+    /** Appends a batch at another broker. The future fails with a {@link FaultException}. */
+    CompletableFuture<Void> append(int broker, Topic topic, ByteBuffer batch, long deadlineNanos) {
+        ProducePart part = ProducePart.newBuilder()
+                .setTopicId(IdBytes.of(topic.id()))
+                .setTopic(topic.name())
+                .setBatch(UnsafeByteOperations.unsafeWrap(batch))
+                .build();
+        CompletableFuture<List<ProduceResult>> answered;
+        lock.lock();
+        try {
+            answered = appends(topic.namespace()).pass(broker, List.of(part), deadlineNanos);
+        } finally {
+            lock.unlock();
+        }
+        return answered.thenAccept(results -> {
+            if (results.get(0).hasError()) {
+                throw FaultCodec.decode(results.get(0).getError()).asException();
+            }
+        });
+    }
+
+    /** As {@link Forwarding#joinQueue}. */
+    QueueDispatch.Session join(int broker, QualifiedName queue, UUID id, boolean isPolling, WorkerListener listener) {
+        return within(queue.namespace(), () -> forwarding.joinQueue(broker, queue.name(), id, isPolling, listener));
+    }
+
+    /** Returns the state of a queue. Blocks for up to the deadline. */
+    Status status(int broker, QualifiedName queue, long deadlineNanos) {
+        return within(queue.namespace(), () -> describe(broker, queue.name(), deadlineNanos));
+    }
+
+    private Status describe(int broker, String queue, long deadlineNanos) {
+        QueuePartition partition = forwarding
+                .callBroker(
+                        broker,
+                        QueueServiceGrpc.getDescribeQueueMethod(),
+                        DescribeQueueRequest.newBuilder().setQueue(queue).build(),
+                        deadlineNanos)
+                .getPartitions(0);
+        if (partition.hasError()) {
+            throw FaultCodec.decode(partition.getError()).asException();
+        }
+        QueuePartitionReason reason = forwarding
+                .callBroker(
+                        broker,
+                        QueueServiceGrpc.getExplainQueueMethod(),
+                        ExplainQueueRequest.newBuilder().setQueue(queue).build(),
+                        deadlineNanos)
+                .getPartitions(0);
+        QueueReason why = QueueReason.valueOf(reason.getReason().name());
+        int atLeast = why == QueueReason.NO_WORKERS ? 0 : 1; // earlier releases do not count consumers
+        return new Status(
+                partition.getPending(),
+                reason.getLeased(),
+                reason.hasConsumers() ? reason.getConsumers() : atLeast,
+                why);
+    }
+
+    /** Drops the messages that wait, and returns their number. Blocks for up to the deadline. */
+    long purge(int broker, QualifiedName queue, long deadlineNanos) {
+        PurgeQueueRequest request =
+                PurgeQueueRequest.newBuilder().setQueue(queue.name()).build();
+        return within(
+                queue.namespace(),
+                () -> forwarding
+                        .callBroker(broker, QueueServiceGrpc.getPurgeQueueMethod(), request, deadlineNanos)
+                        .getMessages());
+    }
+
+    /** Ends all calls to other brokers. */
+    void close() {
+        forwarding.close();
+    }
+}

@@ -1,0 +1,36 @@
+package io.millrace.amqp.queue;
+
+import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.ReplyCode;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.error.Fault;
+import java.util.concurrent.CompletionException;
+
+/** The replies to faults of the core. */
+public final class Replies {
+    private Replies() {}
+
+    public static AmqpException noQueue(QualifiedName queue) {
+        return new AmqpException(ReplyCode.NOT_FOUND, "no " + Vhosts.queue(queue));
+    }
+
+    /** Returns the reply to a failure of an operation on a queue. */
+    public static AmqpException of(Throwable failure, QualifiedName queue) {
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        return cause instanceof AmqpException known ? known : of(Waiting.faultOf(cause, queue.name()), queue);
+    }
+
+    public static AmqpException of(Fault fault, QualifiedName queue) {
+        return switch (fault.code()) {
+            case UNKNOWN_QUEUE, UNKNOWN_TOPIC -> noQueue(queue);
+            case INVALID_QUEUE_NAME, INVALID_CONFIG, INVALID_REQUEST ->
+                new AmqpException(ReplyCode.PRECONDITION_FAILED, fault.message());
+            case UNKNOWN_NAMESPACE ->
+                new AmqpException(ReplyCode.CONNECTION_FORCED, "vhost '" + queue.namespace() + "' is deleted");
+            case UNSUPPORTED_VERSION -> new AmqpException(ReplyCode.NOT_IMPLEMENTED, fault.message());
+            default -> new AmqpException(ReplyCode.INTERNAL_ERROR, fault.code() + ": " + fault.message());
+        };
+    }
+}

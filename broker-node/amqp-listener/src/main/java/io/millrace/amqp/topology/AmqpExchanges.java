@@ -1,0 +1,304 @@
+package io.millrace.amqp.topology;
+
+import com.google.protobuf.ByteString;
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Inequivalence;
+import io.millrace.amqp.queue.Replies;
+import io.millrace.amqp.queue.Vhosts;
+import io.millrace.amqp.route.Binding;
+import io.millrace.amqp.route.Binding.Destination;
+import io.millrace.amqp.route.ExchangeMatcher;
+import io.millrace.amqp.route.RouteTable;
+import io.millrace.amqp.route.RoutedMessage;
+import io.millrace.amqp.route.RoutingMemory;
+import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.ClientMethod;
+import io.millrace.amqp.wire.Fields;
+import io.millrace.amqp.wire.ReplyCode;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.metadata.exchange.BindingEntry;
+import io.millrace.broker.metadata.exchange.BindingEntry.Kind;
+import io.millrace.broker.metadata.exchange.BindingEntry.Target;
+import io.millrace.broker.metadata.exchange.ExchangeEntry;
+import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.name.Namespace;
+import io.millrace.error.FaultException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The exchanges of one namespace as AMQP clients see them. Thread safe. Calls that change exchanges return futures, which
+ * fail with an {@link AmqpException}. They complete when each broker routes by the change.
+ */
+public final class AmqpExchanges {
+    private static final String ALTERNATE = "alternate-exchange";
+    private static final String RESERVED = "amq.";
+
+    private final Namespace namespace;
+    private final Core core;
+    private final AmqpQueues queues;
+    private final Executor calls;
+    private volatile Prepared prepared = new Prepared(ExchangeSet.EMPTY, Map.of(), new RouteTable(Map.of()));
+
+    /** The metadata that a table was made from. Exchanges that have not changed are prepared once. */
+    private record Prepared(ExchangeSet source, Map<String, One> exchanges, RouteTable table) {}
+
+    private record One(ExchangeEntry source, ExchangeMatcher exchange) {}
+
+    /** @param calls runs calls that block */
+    AmqpExchanges(Namespace namespace, Core core, AmqpQueues queues, Executor calls) {
+        this.namespace = namespace;
+        this.core = core;
+        this.queues = queues;
+        this.calls = calls;
+    }
+
+    private ExchangeSet stored() {
+        return core.partitions().image().exchanges(namespace);
+    }
+
+    private Collection<ExchangeSet> allStored() {
+        return core.partitions().image().namespaces().exchanges().values();
+    }
+
+    private String named(String exchange) {
+        return Vhosts.exchange(namespace.qualify(exchange));
+    }
+
+    // ---- routing
+
+    @SuppressWarnings("ReferenceEquality") // equals would compare all bindings, for each message
+    private RouteTable table() {
+        ExchangeSet now = stored();
+        Prepared before = prepared;
+        if (before.source() == now && !before.exchanges().isEmpty()) {
+            return before.table();
+        }
+        Map<String, One> exchanges = new HashMap<>();
+        Map<String, ExchangeMatcher> byName = new HashMap<>();
+        for (ExchangeEntry entry : now.all()) {
+            One known = before.exchanges().get(entry.name());
+            One one = known != null && known.source().equals(entry) ? known : new One(entry, prepare(entry));
+            exchanges.put(entry.name(), one);
+            byName.put(entry.name(), one.exchange());
+        }
+        RouteTable table = new RouteTable(byName);
+        prepared = new Prepared(now, exchanges, table);
+        return table;
+    }
+
+    private static ExchangeMatcher prepare(ExchangeEntry entry) {
+        List<Binding> bindings = entry.bindings().stream()
+                .map(one -> new Binding(
+                        new Destination(
+                                one.target().kind() == Kind.QUEUE, one.target().name()),
+                        one.key(),
+                        Fields.ofSorted(one.arguments().toByteArray())))
+                .toList();
+        return new ExchangeMatcher(
+                Objects.requireNonNull(ExchangeMatcher.Type.of(entry.type()), entry.type()),
+                entry.internal(),
+                alternate(entry),
+                bindings);
+    }
+
+    private static @Nullable String alternate(ExchangeEntry entry) {
+        return Fields.ofSorted(entry.arguments().toByteArray()).get(ALTERNATE) instanceof String name ? name : null;
+    }
+
+    /** Returns whether an exchange exists. The default exchange does. */
+    public boolean exists(String exchange) {
+        return exchange.isEmpty() || table().get(exchange) != null;
+    }
+
+    /**
+     * Checks that clients can publish to an exchange.
+     *
+     * @throws AmqpException NOT_FOUND, or ACCESS_REFUSED for an internal one
+     */
+    public void checkPublish(String name) {
+        if (name.isEmpty()) {
+            return;
+        }
+        ExchangeMatcher exchange = table().get(name);
+        if (exchange == null) {
+            throw missing(name);
+        }
+        if (exchange.isInternal()) {
+            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "cannot publish to internal " + named(name));
+        }
+    }
+
+    /** Returns the queues that a message belongs to, each one once. */
+    public List<AmqpQueue> route(String exchange, RoutedMessage message) {
+        if (exchange.isEmpty() && message.keys().size() == 1) {
+            AmqpQueue queue = queues.find(namespace.qualify(message.keys().get(0)));
+            return queue == null ? List.of() : List.of(queue);
+        }
+        return table().route(exchange, message).stream()
+                .map(namespace::qualify)
+                .map(queues::find)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    // ---- changes
+
+    /**
+     * Declares an exchange, or checks that it exists as the client wants it.
+     *
+     * @param beforeCreation runs if the exchange does not exist, and throws to refuse it
+     */
+    public CompletableFuture<?> declare(ClientMethod.ExchangeDeclare wanted, Runnable beforeCreation) {
+        String name = wanted.exchange();
+        ExchangeEntry known = stored().get(name);
+        if (wanted.passive()) {
+            if (!exists(name)) {
+                throw missing(name);
+            }
+            return CompletableFuture.completedFuture(true);
+        }
+        if (ExchangeMatcher.Type.of(wanted.type()) == null) {
+            throw new AmqpException(ReplyCode.COMMAND_INVALID, "unknown exchange type '" + wanted.type() + "'");
+        }
+        checkNotDefault(name);
+        ExchangeEntry entry = new ExchangeEntry(
+                name,
+                wanted.type(),
+                wanted.durable(),
+                wanted.autoDelete(),
+                wanted.internal(),
+                ByteString.copyFrom(Fields.sorted(wanted.arguments())));
+        if (known != null) {
+            checkEquivalent(known, entry);
+            return CompletableFuture.completedFuture(true);
+        }
+        if (name.startsWith(RESERVED)) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED, "exchange name '" + name + "' contains reserved prefix 'amq.*'");
+        }
+        if (!(wanted.arguments().getOrDefault(ALTERNATE, "") instanceof String)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED, "invalid type for arg '" + ALTERNATE + "' in " + named(name));
+        }
+        beforeCreation.run();
+        return change(name, () -> {
+            RoutingMemory.check(allStored(), RoutingMemory.of(entry));
+            try {
+                core.metadata().put(namespace, entry);
+            } catch (FaultException e) {
+                ExchangeEntry faster = stored().get(name);
+                if (faster == null) {
+                    throw e;
+                }
+                checkEquivalent(faster, entry);
+            }
+        });
+    }
+
+    private void checkEquivalent(ExchangeEntry known, ExchangeEntry wanted) {
+        Inequivalence check = new Inequivalence(named(known.name()));
+        check.compare("type", wanted.type(), known.type());
+        check.compare("durable", Boolean.toString(wanted.durable()), Boolean.toString(known.durable()));
+        check.compare("auto_delete", Boolean.toString(wanted.autoDelete()), Boolean.toString(known.autoDelete()));
+        check.compare("internal", Boolean.toString(wanted.internal()), Boolean.toString(known.internal()));
+        check.compareArgument(ALTERNATE, longstr(alternate(wanted)), longstr(alternate(known)));
+    }
+
+    private static @Nullable String longstr(@Nullable String text) {
+        return text == null ? null : "longstr:" + text;
+    }
+
+    /** Deletes an exchange. It is no error if there is none. */
+    public CompletableFuture<?> delete(ClientMethod.ExchangeDelete method) {
+        String name = method.exchange();
+        checkNotDefault(name);
+        if (name.startsWith(RESERVED)) {
+            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "deletion of system " + named(name) + " not allowed");
+        }
+        return change(name, () -> {
+            ExchangeEntry known = stored().get(name);
+            if (known != null && method.ifUnused() && !known.bindings().isEmpty()) {
+                throw new AmqpException(ReplyCode.PRECONDITION_FAILED, named(name) + " in use");
+            }
+            if (known != null) {
+                core.metadata().removeExchange(namespace, name, method.ifUnused());
+            }
+        });
+    }
+
+    /**
+     * Checks that the exchanges of a binding exist. It is no error to remove a binding that does not exist.
+     *
+     * @throws AmqpException NOT_FOUND, ACCESS_REFUSED, PRECONDITION_FAILED
+     */
+    public void checkBind(ClientMethod.Bind method) {
+        checkNotDefault(method.source());
+        if (!method.isQueue()) {
+            checkNotDefault(method.destination());
+        }
+        if (!method.isAdded()) {
+            return;
+        }
+        ExchangeEntry source = stored().get(method.source());
+        if (source == null) {
+            throw missing(method.source());
+        }
+        if (!method.isQueue() && !exists(method.destination())) {
+            throw missing(method.destination());
+        }
+        String problem =
+                Objects.requireNonNull(ExchangeMatcher.Type.of(source.type())).problem(method.arguments());
+        if (problem != null) {
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, problem);
+        }
+    }
+
+    /** Adds or removes a binding that was checked. */
+    public CompletableFuture<?> bind(ClientMethod.Bind method) {
+        Target target = method.isQueue() ? Target.queue(method.destination()) : Target.exchange(method.destination());
+        BindingEntry binding =
+                new BindingEntry(target, method.routingKey(), ByteString.copyFrom(Fields.sorted(method.arguments())));
+        ExchangeEntry source = stored().get(method.source());
+        boolean isKnown = source != null && source.bindings().contains(binding);
+        if (isKnown == method.isAdded()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return change(method.destination(), () -> {
+            if (method.isAdded()) {
+                RoutingMemory.check(allStored(), source == null ? 0 : RoutingMemory.of(source, binding));
+                core.metadata().bind(namespace, method.source(), binding);
+            } else {
+                core.metadata().unbind(namespace, method.source(), binding);
+            }
+        });
+    }
+
+    private static void checkNotDefault(String name) {
+        if (name.isEmpty()) {
+            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "operation not permitted on the default exchange");
+        }
+    }
+
+    private AmqpException missing(String exchange) {
+        return new AmqpException(ReplyCode.NOT_FOUND, "no " + named(exchange));
+    }
+
+    private CompletableFuture<?> change(String name, Runnable change) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        change.run();
+                    } catch (FaultException e) {
+                        throw Replies.of(e, namespace.qualify(name));
+                    }
+                },
+                calls);
+    }
+}

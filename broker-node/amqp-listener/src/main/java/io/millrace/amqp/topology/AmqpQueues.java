@@ -1,0 +1,374 @@
+package io.millrace.amqp.topology;
+
+import io.millrace.amqp.consume.QueueWorker;
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Declaration;
+import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.RemoteQueues;
+import io.millrace.amqp.queue.Replies;
+import io.millrace.amqp.queue.Vhosts;
+import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.ReplyCode;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
+import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.netty.channel.EventLoop;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The queues of the cluster as AMQP clients see them. A queue is a topic with one partition and a work queue on it.
+ * Thread safe. Calls that change queues return futures, which fail with an {@link AmqpException} or a fault; changes of
+ * one name run one after the other.
+ */
+public final class AmqpQueues {
+    private static final Logger LOG = LoggerFactory.getLogger(AmqpQueues.class);
+
+    private final Core core;
+    private final QueueRouter router;
+    private final Executor calls;
+    private final Consumers consumers = new Consumers();
+    private final Map<QualifiedName, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
+    private final QueueTopics topics;
+    private final ExclusiveQueues exclusive;
+    private final AutoDeletes autoDeletes;
+
+    /**
+     * @param calls runs calls that block
+     */
+    public AmqpQueues(
+            Core core,
+            BrokerConfig config,
+            QueueRouter router,
+            ClusterHealth health,
+            Executor calls,
+            LongSupplier nanos) {
+        this.core = core;
+        this.router = router;
+        this.calls = calls;
+        this.topics = new QueueTopics(core, config, calls, nanos);
+        this.exclusive =
+                new ExclusiveQueues(config.cluster().brokerId(), core.partitions(), health, this, router, nanos);
+        this.autoDeletes = new AutoDeletes(core.metadata(), this, router, consumers, nanos);
+    }
+
+    /** The figures of a queue: messages that wait, and consumers. */
+    public record Figures(String queue, long messages, int consumers) {}
+
+    /** What a client wants to declare. */
+    public record Wanted(
+            QualifiedName queue,
+            boolean durable,
+            boolean exclusive,
+            boolean autoDelete,
+            Map<String, @Nullable Object> arguments) {}
+
+    /** Returns a queue; null: there is none. */
+    public @Nullable AmqpQueue find(QualifiedName name) {
+        Topic topic = core.partitions().image().queueTopic(name);
+        QueueEntry entry = topic == null ? null : topic.queues().get(name.name());
+        return topic == null || entry == null || entry.state() != QueueEntry.State.LIVE
+                ? null
+                : new AmqpQueue(topic, entry);
+    }
+
+    /**
+     * Returns a queue that a connection may use.
+     *
+     * @throws AmqpException if there is none, or if it is exclusive to another connection
+     */
+    public AmqpQueue get(QualifiedName name, UUID connection) {
+        AmqpQueue queue = find(name);
+        if (queue == null) {
+            throw Replies.noQueue(name);
+        }
+        if (queue.declared().exclusive() && !exclusive.isOwner(connection, queue)) {
+            throw Declaration.locked(name);
+        }
+        return queue;
+    }
+
+    /**
+     * Declares a queue, and returns its figures.
+     *
+     * @param beforeCreation runs on any thread if the queue does not exist, and throws to refuse it
+     */
+    public CompletableFuture<Figures> declare(Wanted wanted, UUID connection, Runnable beforeCreation) {
+        Declaration declaration =
+                Declaration.of(wanted.durable(), wanted.exclusive(), wanted.autoDelete(), wanted.arguments());
+        return inTurn(wanted.queue(), () -> declare(wanted.queue(), declaration, connection, beforeCreation));
+    }
+
+    private CompletableFuture<Figures> declare(
+            QualifiedName name, Declaration declaration, UUID connection, Runnable beforeCreation) {
+        Supplier<CompletableFuture<Figures>> fresh = () -> {
+            beforeCreation.run();
+            return create(name, declaration, connection).thenApply(done -> new Figures(name.name(), 0, 0));
+        };
+        AmqpQueue known = find(name);
+        if (known == null) {
+            return fresh.get();
+        }
+        CompletableFuture<Figures> again = run(() -> exclusive.isAbandoned(known))
+                .thenCompose(
+                        isAbandoned -> isAbandoned ? topics.delete(known) : CompletableFuture.completedFuture(false))
+                .thenCompose(any -> run(() -> again(name, declaration, connection)));
+        // The queue is gone if it was abandoned, or if another broker has deleted it meanwhile.
+        return again.handle((figures, failure) -> find(name) == null)
+                .thenCompose(isGone -> isGone ? fresh.get() : again);
+    }
+
+    private Figures again(QualifiedName name, Declaration declaration, UUID connection) {
+        AmqpQueue known = get(name, connection);
+        known.declared().check(name, declaration);
+        if (declaration.expiresMillis() > 0) {
+            router.use(known);
+        }
+        Figures figures = figures(known);
+        if (figures.consumers() == 0) {
+            autoDeletes.renew(known);
+        }
+        return figures;
+    }
+
+    private CompletableFuture<Boolean> create(QualifiedName name, Declaration declaration, UUID connection) {
+        if (name.name().startsWith("amq.") && !name.name().startsWith("amq.gen-")) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED, "queue name '" + name.name() + "' contains reserved prefix 'amq.*'");
+        }
+        Fault invalid = TopicName.queueFault(name.name());
+        if (invalid != null) {
+            throw Replies.of(invalid, name);
+        }
+        Map<String, String> stored = new HashMap<>(declaration.stored());
+        if (declaration.exclusive()) {
+            stored.putAll(exclusive.claim(connection));
+        }
+        return topics.create(name, declaration, stored).handle((done, failure) -> {
+            if (failure == null) {
+                return true;
+            }
+            Fault fault = Waiting.faultOf(failure, name.name());
+            if (fault.code() != ErrorCode.QUEUE_ALREADY_EXISTS) {
+                throw new FaultException(fault, failure);
+            }
+            // Another broker's client was faster.
+            get(name, connection).declared().check(name, declaration);
+            return true;
+        });
+    }
+
+    /** Returns the figures of a queue, after the changes of it that have begun. */
+    public CompletableFuture<Figures> figures(QualifiedName name, UUID connection) {
+        return after(turns.get(name)).thenCompose(any -> run(() -> figures(get(name, connection))));
+    }
+
+    private Figures figures(AmqpQueue queue) {
+        RemoteQueues.Status status = router.status(queue);
+        return new Figures(
+                queue.name(),
+                queue.declared().kept(Math.max(0, status.pending() - status.leased())),
+                // The leader may not know this broker's newest consumers yet.
+                Math.max(status.consumers(), consumers.of(queue.entry().id())));
+    }
+
+    /** Drops the messages that wait, and returns their number. */
+    public CompletableFuture<Long> purge(QualifiedName name, UUID connection) {
+        return run(() -> router.purge(get(name, connection)));
+    }
+
+    /** Deletes a queue, and returns how many messages waited in it. It is no error if there is none. */
+    public CompletableFuture<Long> delete(QualifiedName name, UUID connection, boolean ifUnused, boolean ifEmpty) {
+        return inTurn(name, () -> {
+            if (find(name) == null) {
+                return CompletableFuture.completedFuture(0L);
+            }
+            AmqpQueue queue = get(name, connection);
+            return run(() -> deletable(queue, ifUnused, ifEmpty))
+                    .thenCompose(messages -> topics.delete(queue).thenApply(done -> messages));
+        });
+    }
+
+    /** Returns the number of messages of a queue that may be deleted. */
+    private long deletable(AmqpQueue queue, boolean ifUnused, boolean ifEmpty) {
+        Figures figures = figures(queue);
+        if (ifUnused && figures.consumers() > 0) {
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, Vhosts.queue(queue.qualifiedName()) + " in use");
+        }
+        if (ifEmpty && figures.messages() > 0) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED, Vhosts.queue(queue.qualifiedName()) + " is not empty");
+        }
+        return figures.messages();
+    }
+
+    /** Deletes the exclusive queues of a connection that has ended. The future does not fail. */
+    public CompletableFuture<?> ended(UUID connection) {
+        return exclusive.ended(connection);
+    }
+
+    /**
+     * Deletes the exclusive queues of this broker's connections before its start, and topics whose creation was
+     * interrupted. To be called before clients connect.
+     */
+    public void deleteAbandoned() {
+        exclusive.look();
+        topics.deleteUnfinished();
+    }
+
+    /** Deletes the exclusive and auto-delete queues whose clients are lost. Called by one thread at a time. */
+    public void deleteOrphans() {
+        exclusive.look();
+        autoDeletes.look();
+    }
+
+    /** Whether a change of a queue is in progress. Periodic checks skip it, so that their changes do not pile up. */
+    boolean isChanging(AmqpQueue queue) {
+        return turns.containsKey(queue.qualifiedName());
+    }
+
+    /** Begins {@link #deleteIf}. */
+    void deleteLater(AmqpQueue queue, Predicate<AmqpQueue> isStillWanted) {
+        var unused = deleteIf(queue, isStillWanted);
+    }
+
+    /**
+     * Deletes a queue if it is still the same one, and a condition holds.
+     *
+     * @param isStillWanted gets the queue's current metadata, and may block
+     * @return completes when the attempt has ended; a failure is logged
+     */
+    CompletableFuture<?> deleteIf(AmqpQueue queue, Predicate<AmqpQueue> isStillWanted) {
+        return later(
+                queue,
+                "deleted",
+                now -> run(() -> isStillWanted.test(now))
+                        .thenCompose(
+                                isWanted -> isWanted ? topics.delete(now) : CompletableFuture.completedFuture(false)));
+    }
+
+    /**
+     * Changes a queue if it is still the same one.
+     *
+     * @param change gets the queue's current metadata, and may block
+     */
+    void changeLater(AmqpQueue queue, Consumer<AmqpQueue> change) {
+        var unused = later(
+                queue,
+                "updated",
+                now -> run(() -> {
+                    change.accept(now);
+                    return true;
+                }));
+    }
+
+    private CompletableFuture<?> later(
+            AmqpQueue queue, String what, Function<AmqpQueue, CompletableFuture<Boolean>> change) {
+        return inTurn(queue.qualifiedName(), () -> {
+                    AmqpQueue now = find(queue.qualifiedName());
+                    return now != null && now.entry().id().equals(queue.entry().id())
+                            ? change.apply(now)
+                            : CompletableFuture.completedFuture(false);
+                })
+                .exceptionally(failure -> {
+                    if (router.exists(queue)) {
+                        LOG.warn("Queue {} was not {}: {}", queue.qualifiedName(), what, failure.getMessage());
+                    }
+                    return false;
+                });
+    }
+
+    /**
+     * Starts a consumer of a queue.
+     *
+     * @throws AmqpException if the queue has an exclusive consumer at this broker, or {@code isExclusive} is set and it has any
+     */
+    public QueueWorker join(AmqpQueue queue, boolean isExclusive, EventLoop loop, QueueWorker.Client client) {
+        consumers.add(queue, isExclusive);
+        try {
+            // A channel that closes tells the leader only after left(): so check again at the end of the session.
+            QueueWorker worker = session(queue, false, loop, client, () -> autoDeletes.left(queue));
+            autoDeletes.joined(queue);
+            return worker;
+        } catch (AmqpException e) {
+            consumers.remove(queue);
+            throw e;
+        }
+    }
+
+    /** Starts a session that does not count as a consumer. */
+    public QueueWorker read(AmqpQueue queue, EventLoop loop, QueueWorker.Client client) {
+        return session(queue, true, loop, client, () -> CompletableFuture.completedFuture(true));
+    }
+
+    private QueueWorker session(
+            AmqpQueue queue,
+            boolean isPolling,
+            EventLoop loop,
+            QueueWorker.Client client,
+            Supplier<CompletableFuture<?>> onLeft) {
+        try {
+            return new QueueWorker(queue, router.workers(queue, isPolling), loop, client, onLeft);
+        } catch (FaultException e) {
+            throw Replies.of(e, queue.qualifiedName());
+        }
+    }
+
+    /**
+     * Notes the end of a consumer. Its session lasts until the client has settled its messages.
+     *
+     * @return completes when an auto-delete queue without other consumers is deleted
+     */
+    public CompletableFuture<?> left(AmqpQueue queue) {
+        consumers.remove(queue);
+        return autoDeletes.left(queue);
+    }
+
+    /** Returns why a queue delivers nothing at the moment. */
+    public CompletableFuture<QueueReason> reason(AmqpQueue queue) {
+        return router.reason(queue);
+    }
+
+    private <T> CompletableFuture<T> run(Supplier<T> work) {
+        return CompletableFuture.completedFuture(true).thenApplyAsync(any -> work.get(), calls);
+    }
+
+    private static CompletableFuture<Boolean> after(@Nullable CompletableFuture<?> turn) {
+        return turn == null ? CompletableFuture.completedFuture(true) : turn.handle((any, failure) -> true);
+    }
+
+    /** @param work does not block */
+    private <T> CompletableFuture<T> inTurn(QualifiedName name, Supplier<CompletableFuture<T>> work) {
+        CompletableFuture<T> mine = new CompletableFuture<>();
+        var unused = after(turns.put(name, mine)).thenCompose(any -> work.get()).whenComplete((result, failure) -> {
+            turns.remove(name, mine);
+            if (failure == null) {
+                mine.complete(result);
+            } else {
+                mine.completeExceptionally(failure);
+            }
+        });
+        return mine;
+    }
+}

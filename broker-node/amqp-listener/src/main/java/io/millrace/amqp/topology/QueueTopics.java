@@ -1,0 +1,120 @@
+package io.millrace.amqp.topology;
+
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Declaration;
+import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
+import io.millrace.broker.queue.admin.QueueAdmin;
+import io.millrace.broker.queue.admin.QueueDeclares;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Creates and deletes queues together with their topics. Thread safe; no method blocks. */
+final class QueueTopics {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    /** The broker that created the topic. */
+    private static final String CREATOR = "amqp.creator";
+
+    private static final int TOPIC_NAME_ROOM = 200;
+
+    private final Core core;
+    private final BrokerConfig config;
+    private final String self;
+    private final Executor calls;
+    private final LongSupplier nanos;
+    private final QueueDeclares declares;
+
+    /** @param calls runs calls that block */
+    QueueTopics(Core core, BrokerConfig config, Executor calls, LongSupplier nanos) {
+        this.core = core;
+        this.config = config;
+        this.self = Integer.toString(config.cluster().brokerId());
+        this.calls = calls;
+        this.nanos = nanos;
+        this.declares = core.queues().declares();
+    }
+
+    /**
+     * Creates a queue. The future fails with QUEUE_ALREADY_EXISTS if the name is taken.
+     *
+     * @param declared is stored with the topic
+     */
+    CompletableFuture<Boolean> create(QualifiedName queue, Declaration declaration, Map<String, String> declared) {
+        String name = queue.name();
+        QueueEntry.Settings settings = declaration.settings();
+        // Another topic may have the queue's name, or a deleted queue's topic may still have it: add a random part.
+        String readable = TopicName.withLegalCharacters(name.substring(0, Math.min(name.length(), TOPIC_NAME_ROOM)));
+        String topic = "amqp-" + readable + "-"
+                + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+        Map<String, String> stored = new HashMap<>(declared);
+        stored.put(CREATOR, self);
+        Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", stored);
+        return declares.declare(QueueRouter.caller(queue.namespace()), wanted, name, settings, deadline())
+                .thenApply(done -> true);
+    }
+
+    /** Finished messages stay readable within a time and a size; unfinished ones stay. */
+    private Map<String, String> topicConfig(Declaration declaration) {
+        BrokerConfig.Amqp amqp = config.amqp();
+        return Map.of(
+                "max.batch.bytes", Integer.toString(config.limits().maxBatchBytes()),
+                "retention.millis", Long.toString(declaration.keepDoneMillis(amqp.keepDoneTime())),
+                "retention.bytes", Long.toString(amqp.keepDoneBytes()),
+                "retain.unconsumed.millis", "3153600000000");
+    }
+
+    /** Deletes a queue with its messages. */
+    CompletableFuture<Boolean> delete(AmqpQueue queue) {
+        Topic topic = core.partitions().image().topic(queue.topic().id());
+        Caller caller = QueueRouter.caller(queue.topic().namespace());
+        // A topic that was not made for this queue stays, and so does one that has got other queues.
+        if (topic != null
+                && Declaration.isStored(topic.foreignConfig())
+                && topic.queues().size() == 1) {
+            return declares.drop(caller, new QueueAdmin.Named(topic, queue.entry()), true, deadline())
+                    .thenApply(done -> true);
+        }
+        return run(() -> {
+            core.queues().admin().delete(caller, queue.name(), true, deadline());
+            return true;
+        });
+    }
+
+    /** Deletes the topics whose creation this broker began before its start, and did not finish. */
+    void deleteUnfinished() {
+        core.partitions().image().topics().all().stream()
+                .filter(topic -> topic.queues().isEmpty()
+                        && !topic.isLeftToLeader()
+                        && self.equals(topic.foreignConfig().get(CREATOR)))
+                .forEach(topic -> {
+                    var unused = run(() -> {
+                        core.topics().delete(QueueRouter.caller(topic.namespace()), topic.name(), deadline());
+                        return true;
+                    });
+                });
+    }
+
+    private long deadline() {
+        return nanos.getAsLong() + TIMEOUT.toNanos();
+    }
+
+    private <T> CompletableFuture<T> run(Supplier<T> work) {
+        return CompletableFuture.completedFuture(true).thenApplyAsync(any -> work.get(), calls);
+    }
+}

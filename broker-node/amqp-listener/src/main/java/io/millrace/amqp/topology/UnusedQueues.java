@@ -1,0 +1,68 @@
+package io.millrace.amqp.topology;
+
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Declaration;
+import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.broker.metadata.image.SelectedTopics;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.queue.worker.QueueReason;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Deletes the queues that are declared with {@code x-expires} and that no client uses. The leader of a queue measures
+ * the time; a new leader begins again. {@link #look} is called by one thread at a time.
+ */
+public final class UnusedQueues {
+    private final Partitions partitions;
+    private final AmqpQueues queues;
+    private final QueueRouter router;
+    private final LongSupplier nanos;
+
+    /** When each queue was used last, by its id. */
+    private final Map<UUID, Long> used = new ConcurrentHashMap<>();
+
+    private final SelectedTopics expiring = new SelectedTopics(
+            topic -> !topic.queues().isEmpty() && Declaration.isStoredWithExpiry(topic.foreignConfig()));
+
+    public UnusedQueues(Partitions partitions, AmqpQueues queues, QueueRouter router, LongSupplier nanos) {
+        this.partitions = partitions;
+        this.queues = queues;
+        this.router = router;
+        this.nanos = nanos;
+    }
+
+    /** Notes that a client uses a queue. Any thread. */
+    public void used(UUID queue) {
+        used.computeIfPresent(queue, (id, before) -> nanos.getAsLong());
+    }
+
+    /** Deletes the queues that are due. */
+    public void look() {
+        List<AmqpQueue> ledHere = AmqpQueue.of(expiring.in(partitions.image().topics())).stream()
+                .filter(router::isLedHere)
+                .toList();
+        used.keySet()
+                .retainAll(ledHere.stream().map(queue -> queue.entry().id()).collect(Collectors.toSet()));
+        ledHere.forEach(this::look);
+    }
+
+    private void look(AmqpQueue queue) {
+        UUID id = queue.entry().id();
+        long since = used.computeIfAbsent(id, any -> nanos.getAsLong());
+        var unused = router.reason(queue).thenAccept(reason -> {
+            if (reason != QueueReason.NO_WORKERS) {
+                used(id);
+            } else if (nanos.getAsLong() - since
+                            > TimeUnit.MILLISECONDS.toNanos(queue.declared().expiresMillis())
+                    && !queues.isChanging(queue)) {
+                queues.deleteLater(queue, now -> used.getOrDefault(id, since) == since);
+            }
+        });
+    }
+}
