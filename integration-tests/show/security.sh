@@ -223,7 +223,7 @@ fi
 
 if wanted 11; then
   title "11. pika logs in with a password, a token and a certificate"
-  port="$(sed -n 's/.*Clients of RabbitMQ are served on .*:\([0-9]*\)$/\1/p' "$OUT/secured.log")"
+  port="$(sed -n 's/.*Listening for AMQP clients on .*:\([0-9]*\)$/\1/p' "$OUT/secured.log")"
   pika() { /usr/bin/python3 integration-tests/clients/amqp/login.py "$port" "$CA" "$@" 2>&1 | tail -n 1; }
   same "a password" "$(pika bob "$OUT/password")" accepted
   echo "a wrong password" > "$OUT/wrong"

@@ -241,7 +241,7 @@ final class SecuredClientsIT {
         ends.put("its partitions", () -> owners(topic) == 1);
         ends.put("kcat", () -> kcat.output().contains("Disconnected"));
         ends.put("kcat's partitions", () -> owners(kafkaGroup) == 1);
-        ends.put("pika", () -> pika.output().contains("the login has ended"));
+        ends.put("pika", () -> pika.output().contains("the credentials of this connection are no longer valid"));
         assertThat(kcat.output()).doesNotContain("Disconnected");
         broker.run(broker.command(broker.administrator(), revocation));
         awaitAll(ends)

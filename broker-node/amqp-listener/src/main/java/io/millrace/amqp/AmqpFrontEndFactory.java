@@ -90,14 +90,17 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         repeat(around, exchanges::tidy, TIDY_PAUSE);
         repeat(around, care::deleteUnused, LOOK_PAUSE);
         repeat(around, publisher::reportExpiring, LOOK_PAUSE);
-        around.metrics().gauge("millrace.amqp.connections", "Connections of AMQP clients", server::connections);
+        around.metrics().gauge("millrace.amqp.connections", "Number of open AMQP connections", server::connections);
         around.metrics()
                 .gauge(
                         "millrace.amqp.state.bytes",
-                        "Estimated memory of AMQP channels, consumers, unacked messages, transactions and unsent replies",
+                        "Estimated memory used by AMQP channels, consumers, unacked messages, transactions and unsent replies",
                         server::stateBytes);
         around.metrics()
-                .counter("millrace.amqp.late.acks", "Acks of AMQP clients whose leases had ended", server::lateAcks);
+                .counter(
+                        "millrace.amqp.late.acks",
+                        "AMQP acks that arrived after the lease of their message had expired",
+                        server::lateAcks);
         return running;
     }
 
@@ -129,7 +132,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         String host = wanted.hostOr(isSecured ? config.listen().host() : ProtocolPort.LOOPBACK);
         int port = server.listen(host, wanted.number());
         if (port >= 0) {
-            LOG.info("Clients of RabbitMQ are served on {}:{}", host, port);
+            LOG.info("Listening for AMQP clients on {}:{}", host, port);
             return List.of(new OpenPort("amqp", host, port));
         }
         if (wanted.isRequired()) {
@@ -137,13 +140,13 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                             ErrorCode.PORT_IN_USE,
                             "port/" + wanted.number(),
                             "Cannot listen for AMQP clients on " + host + ":" + wanted.number()
-                                    + ". Stop the process that has the port, or set amqp.port (--amqp-port; 0 takes a"
-                                    + " free one, -1 none).")
+                                    + ". Stop the process that uses the port, or set amqp.port (--amqp-port) to another"
+                                    + " port, to 0 for any free port, or to -1 to disable AMQP.")
                     .asException();
         }
         LOG.warn(
-                "Port {} is in use, so this broker does not serve clients of RabbitMQ. Set amqp.port (--amqp-port) to"
-                        + " another port, or to -1 if no such clients are expected.",
+                "Port {} is in use, so the AMQP listener is disabled. Set amqp.port (--amqp-port) to"
+                        + " another port, or to -1 if you do not use AMQP.",
                 wanted.number());
         return List.of();
     }

@@ -39,7 +39,7 @@ final class AmqpSettingsTest {
             assertThat(config(client, "own")).containsEntry("retention.millis", "5000");
             assertThatThrownBy(
                             () -> channel.queueDeclare("bad", true, false, false, Map.of("x-millrace-keep-millis", 0)))
-                    .hasStackTraceContaining("invalid arg 'x-millrace-keep-millis': it is below 1000");
+                    .hasStackTraceContaining("invalid arg 'x-millrace-keep-millis': must be at least 1000");
         }
     }
 

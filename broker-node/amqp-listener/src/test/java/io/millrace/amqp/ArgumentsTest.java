@@ -45,15 +45,15 @@ final class ArgumentsTest extends BrokerFixture {
         declare("valid", Map.of());
         assertCloses(
                 406,
-                "PRECONDITION_FAILED - invalid arg 'x-overflow': it must be drop-head or reject-publish",
+                "PRECONDITION_FAILED - invalid arg 'x-overflow': must be drop-head or reject-publish",
                 () -> declare("invalid", Map.of("x-overflow", "x")));
         assertCloses(
                 406,
-                "PRECONDITION_FAILED - invalid arg 'x-single-active-consumer': it is not a boolean",
+                "PRECONDITION_FAILED - invalid arg 'x-single-active-consumer': must be a boolean",
                 () -> declare("invalid", Map.of("x-single-active-consumer", "yes")));
         assertCloses(
                 406,
-                "PRECONDITION_FAILED - invalid arg 'x-priority': it is not a number",
+                "PRECONDITION_FAILED - invalid arg 'x-priority': must be a number",
                 () -> consume("valid", Map.of("x-priority", "high")));
     }
 

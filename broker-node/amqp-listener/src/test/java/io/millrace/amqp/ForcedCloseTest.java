@@ -119,7 +119,7 @@ final class ForcedCloseTest {
                                     .setSettleAs(SettleAs.RELEASE)
                                     .setAttempt(1)))
                     .build());
-            expectClosed(10, "has ended, and another consumer may have the message");
+            expectClosed(10, "has expired, and the message may have been delivered to another consumer");
         } finally {
             grpc.shutdownNow();
         }

@@ -224,7 +224,7 @@ final class SlowClientTest {
                         more.basicConsume("crowded", new DefaultConsumer(more));
                     }
                 })
-                .hasStackTraceContaining("no memory for more channels and consumers");
+                .hasStackTraceContaining("not enough memory for more channels or consumers");
         assertSmallMessagesPass();
     }
 

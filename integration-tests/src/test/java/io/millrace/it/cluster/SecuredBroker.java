@@ -103,7 +103,7 @@ public final class SecuredBroker implements AutoCloseable {
     }
 
     public String amqpPort() throws IOException {
-        return loggedPort("Clients of RabbitMQ are served on");
+        return loggedPort("Listening for AMQP clients on");
     }
 
     private String loggedPort(String text) throws IOException {

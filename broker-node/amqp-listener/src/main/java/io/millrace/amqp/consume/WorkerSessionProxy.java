@@ -207,8 +207,8 @@ final class WorkerSessionProxy {
             open.settle(wanted, answer);
         } else {
             Fault fault = isOver
-                    ? Fault.of(ErrorCode.UNKNOWN_QUEUE, "", "The queue was deleted, or the worker has left it.")
-                    : Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", "The queue has no leader at the moment. Try again.");
+                    ? Fault.of(ErrorCode.UNKNOWN_QUEUE, "", "The queue was deleted, or the consumer was cancelled.")
+                    : Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", "The queue currently has no leader. Try again.");
             answer.accept(Collections.nCopies(wanted.size(), Settled.failed(fault)));
         }
     }

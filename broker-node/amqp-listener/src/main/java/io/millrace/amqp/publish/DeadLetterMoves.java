@@ -148,7 +148,8 @@ public final class DeadLetterMoves {
                     .whenComplete((next, failure) -> {
                         turn.close();
                         if (failure != null) {
-                            LOG.debug("The dead messages of queue {} stay for now", name, failure);
+                            LOG.debug(
+                                    "Failed to move the dead-lettered messages of queue {}; will retry", name, failure);
                             endPass(true);
                         } else if (next.isPresent() && copiedTo.size() < MAX_PARTLY_COPIED) {
                             turns.await(another -> read(next.getAsLong(), another));
@@ -269,7 +270,7 @@ public final class DeadLetterMoves {
             letter = new Message(exchange, keys.get(0), properties, message.body());
             read = Properties.read(properties);
         } catch (AmqpException e) {
-            LOG.warn("A dead message of queue {} is dropped: its properties are damaged", queue.name(), e);
+            LOG.warn("Dropped a dead-lettered message of queue {} because its properties are corrupt", queue.name(), e);
             return null;
         }
         Map<String, @Nullable Object> headers = read.headers();
@@ -280,7 +281,7 @@ public final class DeadLetterMoves {
                             .toList();
             return new Letter(letter, read, targets);
         } catch (AmqpException e) {
-            LOG.debug("A dead message of queue {} cannot be routed", queue.name(), e);
+            LOG.debug("Cannot route a dead-lettered message of queue {}", queue.name(), e);
             return new Letter(letter, read, List.of());
         }
     }

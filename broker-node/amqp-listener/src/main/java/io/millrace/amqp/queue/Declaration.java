@@ -98,14 +98,14 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
             throw AmqpException.unsupported(OVERFLOW + " = " + REJECT + " with " + MAX_BYTES, "use " + MAX_LENGTH);
         }
         if (known.containsKey(DEAD_LETTER_KEY) && !known.containsKey(DEAD_LETTER_EXCHANGE)) {
-            throw invalid(DEAD_LETTER_KEY, "needs " + DEAD_LETTER_EXCHANGE);
+            throw invalid(DEAD_LETTER_KEY, "requires " + DEAD_LETTER_EXCHANGE);
         }
         return new Declaration(durable, exclusive, autoDelete, known);
     }
 
     private static void checkSingleActive(@Nullable Object value) {
         if (!(value instanceof Boolean isWanted)) {
-            throw invalid(SINGLE_ACTIVE, "is not a boolean");
+            throw invalid(SINGLE_ACTIVE, "must be a boolean");
         }
         if (isWanted) {
             throw AmqpException.unsupported(
@@ -115,15 +115,15 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
 
     private static String number(String name, @Nullable Object value) {
         if (!(value instanceof Number number) || value instanceof Float || value instanceof Double) {
-            throw invalid(name, "is not a whole number");
+            throw invalid(name, "must be an integer");
         }
         int minimum = MINIMUM.getOrDefault(name, 0);
         if (number.longValue() < minimum) {
-            throw invalid(name, "is below " + minimum);
+            throw invalid(name, "must be at least " + minimum);
         }
         if (number.longValue() > QueueLimits.LONGEST_MILLIS
                 && Set.of(EXPIRES, TTL, KEEP).contains(name)) {
-            throw invalid(name, "is above " + QueueLimits.LONGEST_MILLIS);
+            throw invalid(name, "must be at most " + QueueLimits.LONGEST_MILLIS);
         }
         return (value instanceof Long ? "long:" : "signedint:") + number.longValue();
     }
@@ -132,7 +132,7 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
         if (value instanceof String text) {
             return "longstr:" + text;
         }
-        throw invalid(name, "is not a text");
+        throw invalid(name, "must be a string");
     }
 
     private static String choice(String name, @Nullable Object value) {
@@ -147,7 +147,7 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
     }
 
     private static AmqpException invalid(String name, String why) {
-        return new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid arg '" + name + "': it " + why);
+        return new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid arg '" + name + "': " + why);
     }
 
     // ---- stored form

@@ -25,5 +25,5 @@ public interface QueueLeader {
     boolean exists();
 
     /** @throws FaultException the worker tries again while the queue exists */
-    QueueDispatch.Session join(int leader, UUID worker, WorkerListener line);
+    QueueDispatch.Session join(int leader, UUID worker, WorkerListener listener);
 }

@@ -80,7 +80,7 @@ public final class QueueRouter {
     }
 
     /** Whether this broker leads a queue and knows that. */
-    public boolean isSurelyLedHere(AmqpQueue queue) {
+    public boolean isKnownLeader(AmqpQueue queue) {
         return core.partitions().routes().elsewhere(Partitions.shardOf(queue.topic(), 0), "") == null;
     }
 
@@ -101,7 +101,7 @@ public final class QueueRouter {
     }
 
     /**
-     * Returns the way of a queue's workers.
+     * Returns the leader of a queue, for its workers.
      *
      * @param isPolling they do not count as consumers
      */
@@ -141,7 +141,7 @@ public final class QueueRouter {
             }
 
             @Override
-            public QueueDispatch.Session join(int leader, UUID worker, WorkerListener line) {
+            public QueueDispatch.Session join(int leader, UUID worker, WorkerListener listener) {
                 if (!exists()) { // another queue may have its name by now
                     throw deleted(queue);
                 }
@@ -153,28 +153,28 @@ public final class QueueRouter {
                                         queue.name(),
                                         worker,
                                         WorkerOptions.polling(isPolling),
-                                        line)
-                        : others().join(leader, queue.qualifiedName(), worker, isPolling, line);
+                                        listener)
+                        : others().join(leader, queue.qualifiedName(), worker, isPolling, listener);
             }
         };
     }
 
-    /** Lets the leader know that a client uses the queue. The leader then also looks for messages that expire. */
+    /** Reports to the leader that a client uses the queue. The leader then also checks for expired messages. */
     public void use(AmqpQueue queue) {
         try {
             workers(queue, true)
-                    .join(leader(queue.topic()), UUID.randomUUID(), new Visitor())
+                    .join(leader(queue.topic()), UUID.randomUUID(), new IdleListener())
                     .left();
         } catch (FaultException e) {
             LOG.debug(
-                    "The leader of queue {} is being replaced. The next one measures the time from its start",
+                    "Cannot report the use of queue {} during a leader change; the new leader restarts its expiry timer",
                     queue.name(),
                     e);
         }
     }
 
     /** A worker that takes no messages. */
-    private static final class Visitor implements WorkerListener {
+    private static final class IdleListener implements WorkerListener {
         @Override
         public void deliver(long asOfPing, List<Delivery> deliveries) {}
 
@@ -201,7 +201,7 @@ public final class QueueRouter {
             throw Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             queue.entry().resource(),
-                            "The queue currently has no leader. Retry the request.")
+                            "The queue currently has no leader. Try again.")
                     .asException();
         }
         return status;
@@ -230,11 +230,11 @@ public final class QueueRouter {
             return CompletableFuture.completedFuture(queue)
                     .thenApplyAsync(any -> status(queue).reason(), calls);
         }
-        return standingHere(queue).thenApply(QueueReason.Standing::reason);
+        return localState(queue).thenApply(QueueReason.Standing::reason);
     }
 
     /** Returns what this broker knows of a queue's delivery. The future fails if the queue is being deleted. */
-    public CompletableFuture<QueueReason.Standing> standingHere(AmqpQueue queue) {
+    public CompletableFuture<QueueReason.Standing> localState(AmqpQueue queue) {
         try {
             return explained(queue);
         } catch (FaultException e) {

@@ -58,8 +58,8 @@ public final class RoutingMemory {
         if (moreBytes > 0 && bytes + moreBytes > MAX_BYTES) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "the keys and arguments of all exchanges and bindings would take more than " + (MAX_BYTES >> 20)
-                            + " MiB of memory; delete some, or use shorter ones");
+                    "the keys and arguments of all exchanges and bindings would use more than " + (MAX_BYTES >> 20)
+                            + " MiB of memory; delete unused bindings, or use shorter keys and arguments");
         }
     }
 }

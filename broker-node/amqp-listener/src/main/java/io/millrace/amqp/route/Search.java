@@ -44,7 +44,7 @@ final class Search {
         if (steps > MAX_STEPS) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "routing the message takes more than " + MAX_STEPS
+                    "routing the message requires more than " + MAX_STEPS
                             + " steps; use fewer keys in CC and BCC, or fewer wildcards in bindings");
         }
     }

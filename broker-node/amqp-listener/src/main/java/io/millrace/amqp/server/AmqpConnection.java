@@ -199,10 +199,11 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
                 start = now;
             }
         } catch (RuntimeException e) {
-            LOG.error("A frame of {} could not be processed; the connection is closed", this, e);
+            LOG.error("Failed to process a frame from {}; closing the connection", this, e);
             inbox.discard();
             fail(
-                    new AmqpException(ReplyCode.INTERNAL_ERROR, "a frame could not be processed; see the broker's log"),
+                    new AmqpException(
+                            ReplyCode.INTERNAL_ERROR, "failed to process a frame; see the broker log for details"),
                     0);
         } finally {
             isRunning = false;
@@ -279,7 +280,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     /** Receives nothing while a disk is full. Called for each message that the client begins. */
     void holdWhileBlocked() {
-        tellIfBlocked();
+        notifyIfBlocked();
         if (isBlocked && !isHeldByDisk) {
             isHeldByDisk = true;
             hold();
@@ -289,11 +290,11 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     /** Tells the client of a full disk if it has a message that waits. */
     void diskFull() {
         if (channels.values().stream().anyMatch(ClientChannel::hasWaitingMessages)) {
-            tellIfBlocked();
+            notifyIfBlocked();
         }
     }
 
-    void tellIfBlocked() {
+    void notifyIfBlocked() {
         if (services.publisher().isBlocked() && !isBlocked) {
             isBlocked = true;
             if (handshake.takesBlocks()) {
@@ -392,7 +393,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
             fail(why, method);
         } else {
             LOG.atLevel(channelErrors++ < LOGGED_ERRORS ? Level.INFO : Level.DEBUG)
-                    .log("Channel {} of {} is closed: {}", channel, this, why.text());
+                    .log("Closing channel {} of {}: {}", channel, this, why.text());
             failed.fail(why, method);
         }
     }
@@ -422,7 +423,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
             send(frame.channel(), ServerMethod.channelOpenOk());
         } else if (frame instanceof AmqpFrame.OfMethod called
                 && called.method() instanceof ClientMethod.ChannelCloseOk) {
-            LOG.debug("A channel that is closed was closed again by {}", this);
+            LOG.debug("Ignoring channel.close-ok from {} for a channel that is already closed", this);
         } else {
             throw new AmqpException(ReplyCode.CHANNEL_ERROR, "expected 'channel.open' on channel " + frame.channel());
         }
@@ -433,7 +434,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         if (!(frame instanceof AmqpFrame.OfMethod called)) {
-            throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "channel 0 has no contents");
+            throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "content frames are not allowed on channel 0");
         }
         if (called.method() instanceof ClientMethod.ConnectionClose) {
             closedByClient();
@@ -508,7 +509,10 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     /** Ends the connection with the client's user, password, token or certificate, and consumers with their rule. */
     private void checkLogin() {
         if (!services.logins().isValid(caller)) {
-            fail(new AmqpException(ReplyCode.CONNECTION_FORCED, "the login has ended"), 0);
+            fail(
+                    new AmqpException(
+                            ReplyCode.CONNECTION_FORCED, "the credentials of this connection are no longer valid"),
+                    0);
         } else {
             channels().forEach(ClientChannel::checkRights);
         }
@@ -541,7 +545,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         isClosing = true;
-        LOG.info("The connection of {} is closed: {}", this, why.text());
+        LOG.info("Closing the connection of {}: {}", this, why.text());
         endChannels();
         if (why.code() == ReplyCode.ACCESS_REFUSED && !handshake.takesRefusals()) {
             // The client would take a reply for a bug. The pause slows down those who try passwords.
@@ -573,7 +577,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     /** Closes the socket at once, without sending what waits for it. Any thread. */
     void evict(String why) {
-        LOG.warn("{} is disconnected: {}", this, why);
+        LOG.warn("Disconnecting {}: {}", this, why);
         ChannelHandlerContext first = socket.pipeline().firstContext(); // bypasses TLS, which would wait for the client
         var unused = first == null ? socket.close() : first.close();
     }
@@ -602,7 +606,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext any, Throwable failure) {
-        LOG.debug("The connection of {} broke", this, failure);
+        LOG.debug("Lost the connection to {}", this, failure);
         var unused = socket.close();
     }
 

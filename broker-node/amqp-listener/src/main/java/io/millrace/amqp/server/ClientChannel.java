@@ -57,11 +57,12 @@ final class ClientChannel {
             publishes.body(body.bytes());
         } else if (frame instanceof AmqpFrame.OfMethod called) {
             if (publishes.isArriving()) {
-                throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a method came before the end of a content");
+                throw new AmqpException(
+                        ReplyCode.UNEXPECTED_FRAME, "expected a content frame, but received a method frame");
             }
             receive(called);
         } else {
-            throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a heartbeat belongs to channel 0");
+            throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "heartbeat frames must be sent on channel 0");
         }
     }
 
@@ -103,7 +104,7 @@ final class ClientChannel {
             }
             reply(false, ServerMethod.channelFlowOk(true));
         } else if (!queues.receive(called) && !exchanges.receive(called) && !transactions.receive(called)) {
-            throw new AmqpException(ReplyCode.CHANNEL_ERROR, "the method is not expected on an open channel");
+            throw new AmqpException(ReplyCode.CHANNEL_ERROR, "unexpected method on an open channel");
         }
     }
 

@@ -126,7 +126,8 @@ final class Inbox {
     void checkInterleaved() {
         if (expectedBytes > 2L * (connection.services().maxBodyBytes() + Handshake.MAX_FRAME)) {
             throw new AmqpException(
-                    ReplyCode.RESOURCE_ERROR, "too many large messages were begun on channels of this connection");
+                    ReplyCode.RESOURCE_ERROR,
+                    "too many large messages are being published concurrently on the channels of this connection");
         }
     }
 

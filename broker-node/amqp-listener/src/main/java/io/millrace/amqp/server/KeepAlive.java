@@ -69,20 +69,21 @@ final class KeepAlive {
         if (!connection.isReading()) {
             received();
         } else if (heartbeat.isSilent(nanos.getAsLong())) {
-            disconnect("it has missed three heartbeats. A client that works for longer needs a longer interval");
+            disconnect(
+                    "it missed three heartbeats. Increase the heartbeat interval if the client blocks while it processes messages");
         }
     }
 
     private void tick() {
         if (heartbeat.isStalled(nanos.getAsLong())) {
-            disconnect("it has not read its socket for an hour or more. Lower its prefetch");
+            disconnect("it has not read from its socket for at least an hour. Lower its prefetch count");
         }
         connection.checkVhost();
         connection.channels().forEach(ClientChannel::tick);
     }
 
     private void disconnect(String why) {
-        LOG.info("{} is disconnected: {}", connection, why);
+        LOG.info("Disconnecting {}: {}", connection, why);
         connection.disconnect();
     }
 

@@ -86,13 +86,13 @@ final class LeaseKeeper {
             clock.answered(now, extension.isComplete());
             Set<LeasedMessage> lost = extension.lost();
             if (!lost.isEmpty() && messages.get().anyMatch(lost::contains)) {
-                close(worker, "has ended, and another consumer may have the message");
+                close(worker, "has expired, and the message may have been delivered to another consumer");
             }
         });
     }
 
     private void close(QueueWorker worker, String why) {
-        String text = "the lease of an unacked message " + why + "; connect again (queue '"
+        String text = "the lease of an unacked message " + why + "; reconnect (queue '"
                 + worker.queue().name() + "')";
         connection.fail(new AmqpException(ReplyCode.CONNECTION_FORCED, text), 0);
     }

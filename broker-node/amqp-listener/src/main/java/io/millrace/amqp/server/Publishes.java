@@ -263,7 +263,7 @@ final class Publishes {
                     PUBLISH,
                     new AmqpException(
                             ReplyCode.PRECONDITION_FAILED,
-                            "a mandatory message has no route, and the broker has no memory to return it now"));
+                            "a mandatory message is unroutable, and the broker does not have enough memory to return it"));
         }
     }
 
@@ -299,7 +299,7 @@ final class Publishes {
         }
         outstanding.add(1);
         inFlight++;
-        connection.tellIfBlocked();
+        connection.notifyIfBlocked();
         Grant grant = message.grant(); // the callback must not retain the body
         services.publisher()
                 .publish(
@@ -378,7 +378,7 @@ final class Publishes {
         if (fault != null && !Publisher.isRefusal(fault)) {
             // The client can learn of the loss in no other way.
             connection.fail(
-                    new AmqpException(ReplyCode.INTERNAL_ERROR, "a message was not stored: " + fault.message()),
+                    new AmqpException(ReplyCode.INTERNAL_ERROR, "failed to store a message: " + fault.message()),
                     PUBLISH);
         }
     }

@@ -41,8 +41,8 @@ record Quotas(Quota sessions, Quota unacked, Quota transactions, Quota replies) 
             if (!sessions.hasRoom()) {
                 throw new AmqpException(
                         ReplyCode.RESOURCE_ERROR,
-                        "the broker has no memory for more channels and consumers of this connection; close some, or"
-                                + " raise limits.bytes-in-flight");
+                        "not enough memory for more channels or consumers on this connection; close unused ones, or"
+                                + " increase limits.bytes-in-flight");
             }
         }
 

@@ -86,7 +86,7 @@ final class SingleGets implements QueueWorker.Client {
         if (!get.noAck() && !connection.quotas().unacked().hasRoom()) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "the broker has no memory for more unacked messages of this connection; ack some first");
+                    "not enough memory for more unacked messages on this connection; acknowledge messages first");
         }
         AmqpConsumer reader = readers.computeIfAbsent(name, any -> {
             connection.quotas().checkSession();

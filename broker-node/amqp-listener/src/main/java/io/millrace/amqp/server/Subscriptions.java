@@ -127,7 +127,8 @@ final class Subscriptions implements QueueWorker.Client {
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "attempt to reuse consumer tag '" + tag + "'");
         }
         if (byTag.size() == MAX_CONSUMERS) {
-            throw new AmqpException(ReplyCode.RESOURCE_ERROR, "a channel has at most " + MAX_CONSUMERS + " consumers");
+            throw new AmqpException(
+                    ReplyCode.RESOURCE_ERROR, "a channel can have at most " + MAX_CONSUMERS + " consumers");
         }
         checkSupported(queueName, method.arguments());
         connection.quotas().checkSession();
@@ -166,8 +167,7 @@ final class Subscriptions implements QueueWorker.Client {
             throw AmqpException.unsupported("reading a stream (" + STREAM_OFFSET + ")", "omit the argument");
         }
         if (!(arguments.getOrDefault(PRIORITY, 0) instanceof Number priority)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED, "invalid arg '" + PRIORITY + "': it is not a number");
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid arg '" + PRIORITY + "': must be a number");
         }
         if (priority.doubleValue() != 0) {
             throw AmqpException.unsupported("consumer priority (" + PRIORITY + ")", "omit the argument, or pass 0");

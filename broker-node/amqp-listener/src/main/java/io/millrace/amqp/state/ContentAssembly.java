@@ -43,7 +43,8 @@ public final class ContentAssembly {
      */
     public void header(long size, byte[] propertyBytes, int maxBytes) {
         if (method == null || body != null) {
-            throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a content header follows no publish");
+            throw new AmqpException(
+                    ReplyCode.UNEXPECTED_FRAME, "received a content header without a preceding basic.publish");
         }
         if (size < 0 || size > maxBytes) {
             drop();
@@ -58,7 +59,9 @@ public final class ContentAssembly {
     /** Takes a part of the body, and returns its size. */
     public int body(ByteBuf part) {
         if (body == null || part.readableBytes() > body.length() - body.arrived()) {
-            throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a body frame does not belong to a content header");
+            throw new AmqpException(
+                    ReplyCode.UNEXPECTED_FRAME,
+                    "received a body frame without a content header, or beyond the declared body size");
         }
         return body.add(part);
     }

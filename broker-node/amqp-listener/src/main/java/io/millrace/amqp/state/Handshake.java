@@ -60,7 +60,7 @@ public final class Handshake {
         properties.put("product", product);
         properties.put("version", VERSION);
         properties.put("platform", "Java");
-        properties.put("information", "This is Millrace, which serves the clients of RabbitMQ.");
+        properties.put("information", "Millrace, a broker that is compatible with RabbitMQ clients.");
         return ServerMethod.start(properties, mechanisms);
     }
 
@@ -84,7 +84,7 @@ public final class Handshake {
             step = Step.OPEN;
             return ServerMethod.connectionOpenOk();
         }
-        throw new AmqpException(ReplyCode.COMMAND_INVALID, "the method is not expected now");
+        throw new AmqpException(ReplyCode.COMMAND_INVALID, "unexpected method during connection negotiation");
     }
 
     /**
@@ -94,7 +94,7 @@ public final class Handshake {
      */
     public void begin(ClientMethod.StartOk begun) {
         if (step != Step.LOGIN) {
-            throw new AmqpException(ReplyCode.COMMAND_INVALID, "the method is not expected now");
+            throw new AmqpException(ReplyCode.COMMAND_INVALID, "unexpected method during connection negotiation");
         }
         Object announced = begun.properties().get("capabilities");
         if (announced instanceof Map<?, ?> capabilities) {
@@ -131,7 +131,7 @@ public final class Handshake {
     private static AmqpException refused(String what, long wanted, int most) {
         return new AmqpException(
                 ReplyCode.NOT_ALLOWED,
-                "negotiated " + what + " = " + wanted + " is not within what was offered: " + most);
+                "negotiated " + what + " = " + wanted + " is outside the allowed range; the maximum is " + most);
     }
 
     public int channels() {

@@ -27,7 +27,8 @@ public final class RoutingKeys {
             Object more = headers.getOrDefault(name, List.of());
             if (!(more instanceof List<?> all) || !all.stream().allMatch(String.class::isInstance)) {
                 throw new AmqpException(
-                        ReplyCode.PRECONDITION_FAILED, "invalid message: the header " + name + " is no array of texts");
+                        ReplyCode.PRECONDITION_FAILED,
+                        "invalid message: the header " + name + " must be an array of strings");
             }
             all.forEach(key -> keys.add(String.valueOf(key)));
         }

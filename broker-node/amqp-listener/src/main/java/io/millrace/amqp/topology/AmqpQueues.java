@@ -262,7 +262,7 @@ public final class AmqpQueues {
     CompletableFuture<?> deleteIf(AmqpQueue queue, Predicate<AmqpQueue> isStillWanted) {
         return later(
                 queue,
-                "deleted",
+                "delete",
                 now -> run(() -> isStillWanted.test(now))
                         .thenCompose(
                                 isWanted -> isWanted ? topics.delete(now) : CompletableFuture.completedFuture(false)));
@@ -276,7 +276,7 @@ public final class AmqpQueues {
     void changeLater(AmqpQueue queue, Consumer<AmqpQueue> change) {
         var unused = later(
                 queue,
-                "updated",
+                "update",
                 now -> run(() -> {
                     change.accept(now);
                     return true;
@@ -293,7 +293,7 @@ public final class AmqpQueues {
                 })
                 .exceptionally(failure -> {
                     if (router.exists(queue)) {
-                        LOG.warn("Queue {} was not {}: {}", queue.qualifiedName(), what, failure.getMessage());
+                        LOG.warn("Failed to {} queue {}: {}", what, queue.qualifiedName(), failure.getMessage());
                     }
                     return false;
                 });

@@ -113,7 +113,7 @@ final class AutoDeletes {
             }
         }
         List<AmqpQueue> ledHere = AmqpQueue.of(marked.in(metadata.image().topics())).stream()
-                .filter(queue -> router.isSurelyLedHere(queue) && !hasConsumersHere(queue))
+                .filter(queue -> router.isKnownLeader(queue) && !hasConsumersHere(queue))
                 .toList();
         consumedNanos
                 .keySet()
@@ -124,7 +124,7 @@ final class AutoDeletes {
     private void look(AmqpQueue queue) {
         UUID id = queue.entry().id();
         long since = consumedNanos.computeIfAbsent(id, any -> nanos.getAsLong());
-        var unused = router.standingHere(queue).thenAccept(standing -> {
+        var unused = router.localState(queue).thenAccept(standing -> {
             if (standing.consumers() > 0) {
                 consumedNanos.replace(id, nanos.getAsLong());
             } else if (nanos.getAsLong() - since > PATIENCE.toNanos() && !queues.isChanging(queue)) {

@@ -133,7 +133,7 @@ final class ExclusiveQueues {
                         hasEnded(topic) || now - lostSinceNanos.getOrDefault(broker(topic), now) > PATIENCE.toNanos())
                 .toList();
         for (AmqpQueue queue : AmqpQueue.of(due)) {
-            if (!queues.isChanging(queue) && (hasEnded(queue.topic()) || router.isSurelyLedHere(queue))) {
+            if (!queues.isChanging(queue) && (hasEnded(queue.topic()) || router.isKnownLeader(queue))) {
                 queues.deleteLater(queue, this::isAbandoned);
             }
         }

@@ -74,7 +74,7 @@ public final class AmqpFrameReader {
         if (size + OVERHEAD > (long) maxFrame + TOLERANCE) {
             throw new AmqpException(
                     ReplyCode.FRAME_ERROR,
-                    "a frame has " + (size + OVERHEAD) + " bytes; the agreed maximum is " + maxFrame);
+                    "frame size " + (size + OVERHEAD) + " exceeds the negotiated maximum of " + maxFrame);
         }
         if (type == BODY) {
             in.skipBytes(PREFIX);
@@ -84,7 +84,7 @@ public final class AmqpFrameReader {
         }
         if (type == METHOD && size > MAX_METHOD_BYTES) {
             throw new AmqpException(
-                    ReplyCode.FRAME_ERROR, "a method has " + size + " bytes; the maximum is " + MAX_METHOD_BYTES);
+                    ReplyCode.FRAME_ERROR, "method frame size " + size + " exceeds the maximum of " + MAX_METHOD_BYTES);
         }
         if (in.readableBytes() < size + OVERHEAD) {
             return null;
@@ -123,7 +123,7 @@ public final class AmqpFrameReader {
 
     private static void checkEnd(int octet) {
         if (octet != END) {
-            throw new AmqpException(ReplyCode.FRAME_ERROR, "a frame does not end with the octet 206");
+            throw new AmqpException(ReplyCode.FRAME_ERROR, "invalid frame end marker; expected octet 206");
         }
     }
 
@@ -135,7 +135,7 @@ public final class AmqpFrameReader {
             }
             case HEADER -> header(channel, payload);
             case HEARTBEAT -> new AmqpFrame.OfHeartbeat(channel);
-            default -> throw new AmqpException(ReplyCode.FRAME_ERROR, "there is no frame type " + type);
+            default -> throw new AmqpException(ReplyCode.FRAME_ERROR, "unknown frame type " + type);
         };
     }
 
@@ -143,7 +143,8 @@ public final class AmqpFrameReader {
         int classId = Fields.shortInt(payload);
         Fields.shortInt(payload); // weight, which has no meaning
         if (classId != BASIC) {
-            throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "a content header is of class " + classId);
+            throw new AmqpException(
+                    ReplyCode.UNEXPECTED_FRAME, "content header has the unsupported class id " + classId);
         }
         long bodySize = Fields.longLong(payload);
         Fields.require(payload, Short.BYTES); // the flags of the properties

@@ -29,7 +29,7 @@ public final class Fields {
 
     static void require(ByteBuf in, long bytes) {
         if (bytes > in.readableBytes()) {
-            throw damaged("a field has " + bytes + " bytes, and " + in.readableBytes() + " are left");
+            throw damaged("field length " + bytes + " exceeds the remaining " + in.readableBytes() + " bytes");
         }
     }
 
@@ -167,7 +167,7 @@ public final class Fields {
             table.forEach((name, each) -> named.put(String.valueOf(name), each));
             writeTable(out, named);
         } else {
-            throw new IllegalArgumentException("no type of a table: " + value.getClass());
+            throw new IllegalArgumentException("unsupported type of table value: " + value.getClass());
         }
     }
 }

@@ -136,7 +136,7 @@ final class MethodReader {
                 new ClientMethod.Recover(has(Fields.octet(in), 0), id == MethodId.RECOVER);
             default ->
                 throw new AmqpException(
-                        ReplyCode.COMMAND_INVALID, "there is no method " + (id & 0xFFFF) + " in class " + (id >>> 16));
+                        ReplyCode.COMMAND_INVALID, "unknown method " + (id & 0xFFFF) + " in class " + (id >>> 16));
         };
     }
 

@@ -63,7 +63,7 @@ public record Properties(
             }
         }
         if ((flags & 3) != 0 || in.isReadable()) {
-            throw Fields.damaged("a content header has more than the known properties");
+            throw Fields.damaged("content header contains unknown properties");
         }
         return new Properties(priority, expiration, userId, headers);
     }

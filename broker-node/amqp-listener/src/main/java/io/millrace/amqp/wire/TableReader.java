@@ -53,7 +53,7 @@ final class TableReader {
 
     private static ByteBuf nested(ByteBuf in, int depth) {
         if (depth > MAX_DEPTH) {
-            throw Fields.damaged("tables and arrays are nested more than " + MAX_DEPTH + " deep");
+            throw Fields.damaged("tables and arrays are nested more than " + MAX_DEPTH + " levels deep");
         }
         long length = Fields.longInt(in);
         Fields.require(in, length);
@@ -103,7 +103,7 @@ final class TableReader {
             case 'F' -> fields(nested(in, depth + 1), depth + 1);
             case 'A' -> array(nested(in, depth + 1), depth + 1);
             case 'V' -> null;
-            default -> throw Fields.damaged("a table has a value of the unknown type " + (int) type);
+            default -> throw Fields.damaged("a table contains a value of unknown type " + (int) type);
         };
     }
 }

@@ -65,7 +65,7 @@ final class RouteTableTest {
         String key = "a.".repeat(120) + "z";
         assertThat(table.route("x", key(key, key))).hasSize(1);
         assertThatThrownBy(() -> table.route("x", new RoutedMessage(Collections.nCopies(500, key), Map.of())))
-                .hasMessageContaining("routing the message takes more than");
+                .hasMessageContaining("routing the message requires more than");
     }
 
     @Test

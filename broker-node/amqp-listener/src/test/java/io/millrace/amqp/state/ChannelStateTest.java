@@ -48,7 +48,8 @@ final class ChannelStateTest {
     @Test
     void aContentHasTheSizeOfItsHeader() {
         ContentAssembly assembly = new ContentAssembly(UnpooledByteBufAllocator.DEFAULT);
-        assertThatThrownBy(() -> assembly.header(1, Properties.none(), 10)).hasMessageContaining("follows no publish");
+        assertThatThrownBy(() -> assembly.header(1, Properties.none(), 10))
+                .hasMessageContaining("without a preceding basic.publish");
         assertThatThrownBy(() -> assembly.body(Unpooled.wrappedBuffer(new byte[1])))
                 .isInstanceOf(AmqpException.class);
         assembly.begin(PUBLISH);

@@ -278,10 +278,10 @@ final class CodecTest {
     void frameLimits() {
         AmqpFrameReader frames = new AmqpFrameReader(4_096);
         ByteBuf large = hex("03 0001 00001001"); // 4,097 bytes: 8 more than agreed are accepted
-        assertThatThrownBy(() -> frames.next(large)).hasMessageContaining("the agreed maximum is 4096");
+        assertThatThrownBy(() -> frames.next(large)).hasMessageContaining("exceeds the negotiated maximum of 4096");
         assertThat(frames.next(hex("02 0001 00001000"))).isNull();
         assertThatThrownBy(() -> new AmqpFrameReader(MAX_FRAME).next(hex("01 0001 00008001")))
-                .hasMessage("a method has 32769 bytes; the maximum is 32768");
+                .hasMessage("method frame size 32769 exceeds the maximum of 32768");
         assertThatThrownBy(() -> frames.next(hex("03 0001 7fffffff"))).isInstanceOf(AmqpException.class);
         assertThatThrownBy(() -> frames.next(hex("08 0000 00000000 00"))).hasMessageContaining("206");
     }

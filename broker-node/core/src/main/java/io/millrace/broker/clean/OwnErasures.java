@@ -59,14 +59,17 @@ public record OwnErasures(OpenShards shards, LongSupplier nanos) {
         }
         PartitionStatus status = shard.partition(id);
         if (status == null) {
-            throw Fault.of(ErrorCode.UNKNOWN_PARTITION, "partition/" + id, "The partition is not in this shard.")
+            throw Fault.of(
+                            ErrorCode.UNKNOWN_PARTITION,
+                            "partition/" + id,
+                            "The partition does not exist in this shard.")
                     .asException();
         }
         if (target.key() == null && (target.offset() < 0 || target.offset() >= status.logEnd())) {
             throw Fault.of(
                             ErrorCode.OFFSET_OUT_OF_RANGE,
                             "partition/" + id,
-                            "There is no record " + target.offset() + ": the partition ends at " + status.logEnd()
+                            "Offset " + target.offset() + " is out of range: the log end offset is " + status.logEnd()
                                     + ".",
                             new Fault.OffsetRange(status.logStart(), status.logEnd(), 0, 0))
                     .asException();

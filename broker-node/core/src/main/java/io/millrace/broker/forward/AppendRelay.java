@@ -224,7 +224,7 @@ public final class AppendRelay {
             if (isIdle) {
                 call.halfClose();
             } else {
-                call.cancel("the client is gone", null);
+                call.cancel("the client disconnected", null);
             }
         }
     }

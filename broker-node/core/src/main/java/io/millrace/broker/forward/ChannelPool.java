@@ -102,7 +102,7 @@ public final class ChannelPool implements AutoCloseable {
             throw Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             "broker/" + broker,
-                            "The address of broker " + broker + " is not known yet. Retry the request.")
+                            "The address of broker " + broker + " is not known yet. Try again.")
                     .asException();
         }
         Key key = new Key(broker, number);

@@ -25,19 +25,19 @@ final class Outcomes {
     }
 
     /**
-     * Returns the error of a failed call to a leader. {@code mayBeDone}: the call could have changed data, and may have
+     * Returns the error of a failed call to a leader. {@code mayBeApplied}: the call could have changed data, and may have
      * arrived.
      */
-    ErrorDetail failed(int broker, Status status, @Nullable Metadata trailers, boolean mayBeDone) {
-        byte[] told = trailers == null ? null : trailers.get(DETAIL_KEY);
-        if (told != null) {
+    ErrorDetail failed(int broker, Status status, @Nullable Metadata trailers, boolean mayBeApplied) {
+        byte[] detail = trailers == null ? null : trailers.get(DETAIL_KEY);
+        if (detail != null) {
             try {
-                return withoutLeader(ErrorDetail.parseFrom(told));
+                return withoutLeader(ErrorDetail.parseFrom(detail));
             } catch (InvalidProtocolBufferException e) {
-                return lost(broker, "its error cannot be read", mayBeDone);
+                return lost(broker, "its error response is malformed", mayBeApplied);
             }
         }
-        return lost(broker, String.valueOf(status.getDescription()), mayBeDone);
+        return lost(broker, String.valueOf(status.getDescription()), mayBeApplied);
     }
 
     /** Returns the fault of a stream to a leader that has ended with this failure. */
@@ -46,19 +46,19 @@ final class Outcomes {
                 failed(broker, Status.fromThrowable(failure), Status.trailersFromThrowable(failure), false));
     }
 
-    private ErrorDetail lost(int broker, String why, boolean mayBeDone) {
+    private ErrorDetail lost(int broker, String why, boolean mayBeApplied) {
         String resource = "broker/" + broker;
         return codec.encode(
-                mayBeDone
+                mayBeApplied
                         ? Fault.unknown(
                                 ErrorCode.UNKNOWN_OUTCOME,
                                 resource,
-                                "Broker " + broker + " leads the partition and did not answer: " + why
-                                        + ". It may have been done.")
+                                "The partition's leader, broker " + broker + ", did not respond: " + why
+                                        + ". The request may have been applied.")
                         : Fault.of(
                                 ErrorCode.SHARD_UNAVAILABLE,
                                 resource,
-                                "Broker " + broker + " leads the partition and is not reached: " + why
+                                "The partition's leader, broker " + broker + ", is unreachable: " + why
                                         + ". Try again."));
     }
 

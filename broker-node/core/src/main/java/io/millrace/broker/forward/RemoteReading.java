@@ -110,7 +110,7 @@ final class RemoteReading implements Reading {
             current = null;
         }
         if (attempt != null) {
-            attempt.drop("not its turn");
+            attempt.drop("the fetch is deferred");
         }
     }
 
@@ -132,14 +132,14 @@ final class RemoteReading implements Reading {
         }
         answer.complete(FetchResponse.getDefaultInstance());
         if (attempt != null) {
-            attempt.drop("not wanted any more");
+            attempt.drop("the fetch was cancelled");
         }
     }
 
     private void becomeReadable() {
-        Runnable told = onReadable;
-        if (told != null && isReadable.compareAndSet(false, true)) {
-            told.run();
+        Runnable callback = onReadable;
+        if (callback != null && isReadable.compareAndSet(false, true)) {
+            callback.run();
         }
     }
 
@@ -188,7 +188,7 @@ final class RemoteReading implements Reading {
             call = opened;
             // A drop or a read in the meantime found no call.
             if (isDropped) {
-                drop("not wanted any more");
+                drop("the fetch was cancelled");
             } else if (isAsked()) {
                 opened.request(1);
             }

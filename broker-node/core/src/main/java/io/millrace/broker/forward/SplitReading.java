@@ -67,9 +67,9 @@ final class SplitReading implements Reading {
         AtomicBoolean isFirst = new AtomicBoolean(true);
         begin(request.getMaxWaitMillis(), true, index -> {
             ready(index);
-            Runnable told = onReadable;
-            if (told != null && isFirst.compareAndSet(true, false)) {
-                told.run();
+            Runnable callback = onReadable;
+            if (callback != null && isFirst.compareAndSet(true, false)) {
+                callback.run();
             }
         });
         if (isCut.get()) {

@@ -56,7 +56,7 @@ public final class StreamRelay<Q, A> {
         @Override
         public void beforeStart(ClientCallStreamObserver<Q> stream) {
             stream.disableAutoRequestWithInitial(1);
-            stream.setOnReadyHandler(StreamRelay.this::tellReady);
+            stream.setOnReadyHandler(StreamRelay.this::notifyReady);
             requests = stream;
         }
 
@@ -79,14 +79,14 @@ public final class StreamRelay<Q, A> {
     }
 
     private ClientCallStreamObserver<Q> requests() {
-        return Objects.requireNonNull(requests, "the call has not begun");
+        return Objects.requireNonNull(requests, "the call has not started");
     }
 
     /** Sends a request. Called by one thread at a time, as is {@link #halfClose}. */
     public void send(Q request) {
         sendUnlessCancelled(() -> requests().onNext(request));
         owesReady.set(true);
-        tellReady();
+        notifyReady();
     }
 
     /** Tells the other broker that the client has sent its last request. */
@@ -104,7 +104,7 @@ public final class StreamRelay<Q, A> {
         }
     }
 
-    private void tellReady() {
+    private void notifyReady() {
         if (requests().isReady() && owesReady.compareAndSet(true, false)) {
             back.ready();
         }
@@ -120,7 +120,7 @@ public final class StreamRelay<Q, A> {
     /** Cancels the stream, since the client's stream has ended. */
     public void cancel() {
         if (isCancelled.compareAndSet(false, true)) {
-            requests().cancel("the client is gone", null);
+            requests().cancel("the client disconnected", null);
         }
     }
 }

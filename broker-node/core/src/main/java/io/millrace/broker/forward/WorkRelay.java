@@ -35,13 +35,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A worker's session at another broker, which leads the queue. The line is called on network threads. Its end means
+ * A worker's session at another broker, which leads the queue. The listener is called on network threads. Its end means
  * that the stream has broken, too: the worker may then join again. Thread safe.
  */
 final class WorkRelay implements QueueDispatch.Session {
     private final int broker;
     private final Outcomes outcomes;
-    private final WorkerListener line;
+    private final WorkerListener listener;
     private final RelayMemory memory;
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -61,11 +61,11 @@ final class WorkRelay implements QueueDispatch.Session {
         }
     }
 
-    private WorkRelay(int broker, Outcomes outcomes, WorkerListener line) {
+    private WorkRelay(int broker, Outcomes outcomes, WorkerListener listener) {
         this.broker = broker;
         this.outcomes = outcomes;
-        this.line = line;
-        this.memory = new RelayMemory(line.window(), this::reserved);
+        this.listener = listener;
+        this.memory = new RelayMemory(listener.window(), this::reserved);
     }
 
     /** @param id the same on each stream of the worker */
@@ -76,8 +76,8 @@ final class WorkRelay implements QueueDispatch.Session {
             String queue,
             UUID id,
             boolean isPolling,
-            WorkerListener line) {
-        WorkRelay relay = new WorkRelay(broker, outcomes, line);
+            WorkerListener listener) {
+        WorkRelay relay = new WorkRelay(broker, outcomes, listener);
         StreamObserver<WorkRequest> requests = ClientCalls.asyncBidiStreamingCall(call, relay.new Answers());
         relay.open(requests);
         relay.send(WorkRequest.newBuilder()
@@ -213,12 +213,12 @@ final class WorkRelay implements QueueDispatch.Session {
             switch (response.getMessageCase()) {
                 case WELCOME -> {
                     if (isWelcome) {
-                        line.moved();
+                        listener.moved();
                     }
                     isWelcome = true;
                 }
                 case DELIVERIES ->
-                    line.deliver(
+                    listener.deliver(
                             response.getDeliveries().getAsOfPing(),
                             response.getDeliveries().getMessagesList().stream()
                                     .map(WorkRelay.this::delivery)
@@ -235,7 +235,7 @@ final class WorkRelay implements QueueDispatch.Session {
                 case RESERVE ->
                     memory.request(
                             response.getReserve().getId(), response.getReserve().getBytes());
-                case DRAINED -> line.drained();
+                case DRAINED -> listener.drained();
                 case RECEIPT -> received(response.getReceipt().getId());
                 case PONG, RENEWED, MESSAGE_NOT_SET -> {}
             }
@@ -264,7 +264,7 @@ final class WorkRelay implements QueueDispatch.Session {
         }
         memory.close();
         left.forEach(waiter -> waiter.fail(why));
-        line.end(why);
+        listener.end(why);
     }
 
     // ---- messages

@@ -96,7 +96,7 @@ final class PositionCalls {
         return Fault.of(
                         ErrorCode.INVALID_REQUEST,
                         "",
-                        "The leader does not support this change of a position. Upgrade that broker.")
+                        "The leader does not support this operation on committed offsets. Upgrade that broker.")
                 .asException();
     }
 

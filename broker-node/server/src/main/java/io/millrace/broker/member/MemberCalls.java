@@ -92,15 +92,16 @@ final class MemberCalls implements LocalMember {
             return Fault.of(
                     ErrorCode.WRONG_CLUSTER,
                     "broker/" + self.peer().broker(),
-                    "The seed is a member of cluster " + formation.clusterId() + "; this broker belongs to " + theirs
-                            + ". Correct cluster.seeds, or start on another directory.");
+                    "The seed is a member of cluster " + formation.clusterId() + ", but this broker belongs to cluster "
+                            + theirs + ". Correct cluster.seeds, or use another data directory.");
         }
         if (caller.peer().broker() == self.peer().broker() && !caller.peer().isSame(self.peer())) {
             return Fault.of(
                     ErrorCode.BROKER_ID_IN_USE,
                     "broker/" + self.peer().broker(),
-                    "Broker " + self.peer().broker() + " runs at " + self.peer().address()
-                            + " with another data directory. Give each broker a cluster.broker-id of its own.");
+                    "Broker " + self.peer().broker() + " is already running at "
+                            + self.peer().address()
+                            + " with a different data directory. Give each broker a unique cluster.broker-id.");
         }
         return book.checkMembership(caller.peer().broker(), caller.peer().incarnation());
     }
@@ -122,7 +123,7 @@ final class MemberCalls implements LocalMember {
     private MetadataReplica metadata() {
         MetadataReplica replica = own.metadata();
         if (replica == null) {
-            throw Fault.of(ErrorCode.NOT_LEADER, "shard/0", "This broker has no replica of the metadata.")
+            throw Fault.of(ErrorCode.NOT_LEADER, "shard/0", "This broker has no replica of the metadata shard.")
                     .asException();
         }
         return replica;
@@ -132,7 +133,7 @@ final class MemberCalls implements LocalMember {
     public ClusterImage leadersImage() {
         MetadataReplica replica = metadata();
         if (!replica.leadership().leading()) {
-            throw Fault.of(ErrorCode.NOT_LEADER, "shard/0", "This broker does not lead the metadata.")
+            throw Fault.of(ErrorCode.NOT_LEADER, "shard/0", "This broker is not the leader of the metadata shard.")
                     .asException();
         }
         return replica.image();

@@ -116,9 +116,9 @@ final class PlacementLoop {
                 Spread.awayFromDraining(image.get()).entrySet()) {
             try {
                 metadata.place(one.getKey(), one.getValue());
-                LOG.info("Shard {} is to lie on brokers {}", one.getKey(), one.getValue());
+                LOG.info("Assigned shard {} to brokers {}", one.getKey(), one.getValue());
             } catch (FaultException e) {
-                LOG.info("Shard {} is not placed elsewhere yet: {}", one.getKey(), e.getMessage());
+                LOG.info("Failed to reassign shard {}; will retry: {}", one.getKey(), e.getMessage());
                 return;
             }
         }
@@ -154,7 +154,7 @@ final class PlacementLoop {
             return;
         }
         if (!failures.containsKey(step.shard())) {
-            LOG.info("Placement: {}", step);
+            LOG.info("Starting replica placement step {}", step);
         }
         try {
             executor.execute(() -> {
@@ -166,11 +166,11 @@ final class PlacementLoop {
                     if (!e.fault()
                             .message()
                             .equals(failures.put(step.shard(), e.fault().message()))) {
-                        LOG.info("Placement: {} failed; it is tried again: {}", step, e.getMessage());
+                        LOG.info("Replica placement step {} failed; will retry: {}", step, e.getMessage());
                     }
                 } catch (RuntimeException e) {
                     failures.put(step.shard(), String.valueOf(e.getMessage()));
-                    LOG.error("Placement: {} failed; it is tried again", step, e);
+                    LOG.error("Replica placement step {} failed; will retry", step, e);
                 } finally {
                     busy.remove(step.shard());
                 }
@@ -252,7 +252,7 @@ final class PlacementLoop {
                         throw Fault.of(
                                         ErrorCode.SHARD_UNAVAILABLE,
                                         "broker/" + seat.broker(),
-                                        "It is not known where broker " + seat.broker() + " is.")
+                                        "The address of broker " + seat.broker() + " is not known.")
                                 .asException();
                     }
                     return voter;

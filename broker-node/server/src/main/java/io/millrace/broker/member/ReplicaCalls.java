@@ -98,7 +98,7 @@ record ReplicaCalls(Peer self, OwnReplicas own, ReplicaCopies copies, MetadataVi
                             ErrorCode.SHARD_UNAVAILABLE,
                             "shard/" + shard,
                             "The replica on broker " + self.broker()
-                                    + " still follows a leader. It is closed when the leader has let go of it.")
+                                    + " still follows a leader. It will be closed once the leader has removed it from the shard's members.")
                     .asException();
         }
     }
@@ -120,9 +120,8 @@ record ReplicaCalls(Peer self, OwnReplicas own, ReplicaCopies copies, MetadataVi
             throw Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             "shard/" + shard,
-                            "The metadata that broker " + self.broker()
-                                    + " shows does not say that the shard is to "
-                                    + (isToBeHere ? "have a replica there." : "have none there."))
+                            "The metadata on broker " + self.broker() + " does not confirm that the shard is "
+                                    + (isToBeHere ? "assigned to" : "removed from") + " that broker.")
                     .asException();
         }
     }

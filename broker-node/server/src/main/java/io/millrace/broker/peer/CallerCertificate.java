@@ -52,7 +52,7 @@ record CallerCertificate(PeerTls tls) implements ServerInterceptor {
     private static void refuse(ServerCall<?, ?> call, int caller) {
         call.close(
                 Status.UNAUTHENTICATED.withDescription(
-                        "The certificate of the caller is not that of broker " + caller + "."),
+                        "The caller's certificate does not belong to broker " + caller + "."),
                 new Metadata());
     }
 

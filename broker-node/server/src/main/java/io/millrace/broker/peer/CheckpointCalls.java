@@ -65,7 +65,10 @@ public final class CheckpointCalls {
 
     private static ReadCheckpointResponse read(Checkpoints checkpoints, ReadCheckpointRequest request) {
         if (request.getLength() < 0 || request.getLength() > CheckpointFile.CHUNK_BYTES) {
-            throw Fault.of(ErrorCode.INVALID_REQUEST, "", "A read of " + request.getLength() + " bytes.")
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            "",
+                            "Invalid length of a checkpoint read: " + request.getLength() + " bytes.")
                     .asException();
         }
         ByteBuffer bytes = ByteBuffer.allocate(request.getLength());

@@ -22,7 +22,7 @@ record Headers(int protocol, UUID clusterId, int broker, int incarnation, int ta
         String text = metadata.get(KEY);
         String[] words = text == null ? new String[0] : text.split(" ", -1);
         if (words.length != 5) {
-            throw new IllegalArgumentException("millrace-peer is '" + text + "'");
+            throw new IllegalArgumentException("invalid millrace-peer header '" + text + "'");
         }
         return new Headers(
                 Integer.parseInt(words[0]),

@@ -106,14 +106,14 @@ final class MemberCodec {
             case SECURITY_LEVEL_BROKERS -> SecurityLevel.BROKERS;
             case SECURITY_LEVEL_ALL -> SecurityLevel.ALL;
             case SECURITY_LEVEL_NO_CERTIFICATE -> null;
-            case UNRECOGNIZED -> throw new IllegalArgumentException("its level of security is not known");
+            case UNRECOGNIZED -> throw new IllegalArgumentException("unknown security level");
         };
     }
 
     private static Formation decode(FormedCluster wire) {
         SecurityLevel security = decode(wire.getSecurity());
         if (security == null) {
-            throw new IllegalArgumentException("its cluster has no level of security");
+            throw new IllegalArgumentException("the cluster's security level is missing");
         }
         return new Formation(
                 IdBytes.id(wire.getClusterId()),

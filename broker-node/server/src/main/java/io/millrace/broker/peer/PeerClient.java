@@ -100,7 +100,7 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
                     ? new Forming.Answer.Silent(fault.message())
                     : new Forming.Answer.Refused(fault);
         } catch (IllegalArgumentException e) {
-            return new Forming.Answer.Silent("its answer cannot be read: " + e.getMessage());
+            return new Forming.Answer.Silent("its response is malformed: " + e.getMessage());
         } finally {
             channel.shutdownNow();
         }
@@ -110,8 +110,8 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
         return Fault.of(
                 ErrorCode.INVALID_CONFIG,
                 "seed/" + seed,
-                "The cluster of " + seed + " is secured, and this broker has no certificate. Create one where the"
-                        + " cluster's ca.key is, then start the broker again:"
+                "The cluster of seed " + seed + " requires TLS, but this broker has no certificate. Create one on the"
+                        + " machine that has the cluster's ca.key, then restart the broker:"
                         + CertificateAdvice.of(List.of(self.get().peer())));
     }
 
@@ -133,7 +133,7 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
     private Headers headers(int broker) {
         Member me = self.get();
         if (me.formed() == null) {
-            throw new IllegalStateException("no member of a cluster yet");
+            throw new IllegalStateException("this broker has not joined a cluster yet");
         }
         return new Headers(
                 PeerServer.PROTOCOL,
@@ -195,7 +195,8 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
                 return true;
             }));
             if (!isDone.get() && !sink.isCancelled()) {
-                throw Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "broker/" + broker, "The broker broke its answer off.")
+                throw Fault.unknown(
+                                ErrorCode.UNKNOWN_OUTCOME, "broker/" + broker, "The broker's response is incomplete.")
                         .asException();
             }
         }
@@ -226,7 +227,10 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
             return !bytes.hasRemaining();
         });
         if (!isWhole) {
-            throw Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "broker/" + broker, "The broker gave not as many bytes.")
+            throw Fault.unknown(
+                            ErrorCode.UNKNOWN_OUTCOME,
+                            "broker/" + broker,
+                            "The broker returned an extent of the wrong length.")
                     .asException();
         }
         return bytes.flip();

@@ -32,7 +32,7 @@ final class PeerErrors {
         }
         Fault fault = Waiting.faultOf(failure, "");
         if (fault.code() == ErrorCode.INTERNAL) {
-            LOG.error("A call of another broker failed by a bug: {}", fault.message(), failure);
+            LOG.error("Unexpected error while handling a request from another broker: {}", fault.message(), failure);
         }
         return Status.UNAVAILABLE.withDescription(fault.message()).asRuntimeException(trailers(fault));
     }
@@ -56,10 +56,13 @@ final class PeerErrors {
         }
         String resource = broker < 0 ? "" : "broker/" + broker;
         Fault fault = failure.getStatus().getCode() == Status.Code.UNIMPLEMENTED
-                ? Fault.of(ErrorCode.UNSUPPORTED_VERSION, resource, "The broker does not know the call: update it.")
+                ? Fault.of(
+                        ErrorCode.UNSUPPORTED_VERSION,
+                        resource,
+                        "The broker does not support this request. Upgrade it.")
                 : new Fault(
                         ErrorCode.UNKNOWN_OUTCOME,
-                        "The broker did not answer: " + failure.getStatus().getCode() + " "
+                        "The broker did not respond: " + failure.getStatus().getCode() + " "
                                 + failure.getStatus().getDescription(),
                         resource,
                         Effect.UNKNOWN,

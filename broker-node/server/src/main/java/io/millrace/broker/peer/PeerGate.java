@@ -50,7 +50,10 @@ record PeerGate(PeerErrors errors, Supplier<Member> self, Supplier<@Nullable Loc
         try {
             headers = Headers.read(metadata);
         } catch (IllegalArgumentException e) {
-            return Fault.of(ErrorCode.INVALID_REQUEST, "", "The call does not say who calls: " + e.getMessage());
+            return Fault.of(
+                    ErrorCode.INVALID_REQUEST,
+                    "",
+                    "The request does not identify the calling broker: " + e.getMessage());
         }
         Member me = self.get();
         String resource = "broker/" + me.peer().broker();
@@ -65,14 +68,15 @@ record PeerGate(PeerErrors errors, Supplier<Member> self, Supplier<@Nullable Loc
             return Fault.of(
                     ErrorCode.WRONG_CLUSTER,
                     resource,
-                    "This broker is a member of cluster " + me.formed().clusterId() + ", the caller of "
-                            + headers.clusterId() + ".");
+                    "This broker is a member of cluster " + me.formed().clusterId()
+                            + ", but the caller belongs to cluster " + headers.clusterId() + ".");
         }
         if (headers.target() >= 0 && headers.target() != me.peer().broker()) {
             return Fault.of(
                     ErrorCode.SHARD_UNAVAILABLE,
                     resource,
-                    "This is broker " + me.peer().broker() + "; broker " + headers.target() + " is meant.");
+                    "The request is addressed to broker " + headers.target() + ", but this is broker "
+                            + me.peer().broker() + ".");
         }
         return open.checkMembership(headers.broker(), headers.incarnation());
     }

@@ -67,7 +67,7 @@ public final class PeerServer implements AutoCloseable {
                             "port/" + address.getPort(),
                             "Cannot listen on " + address.getHostString() + ":" + address.getPort()
                                     + " for other brokers: " + e.getMessage()
-                                    + ". Stop the process that has the port, or set cluster.port."),
+                                    + ". Stop the process that uses the port, or set cluster.port."),
                     e);
         }
         peers.server = built;
@@ -78,8 +78,8 @@ public final class PeerServer implements AutoCloseable {
         return Fault.of(
                 ErrorCode.UNSUPPORTED_VERSION,
                 "",
-                "The broker that calls speaks protocol " + protocol + " with others; this one speaks " + PROTOCOL
-                        + ". Run brokers of neighbouring versions only.");
+                "The other broker uses inter-broker protocol version " + protocol + ", but this one uses version "
+                        + PROTOCOL + ". Run only adjacent releases in one cluster.");
     }
 
     private ClusterImage leadersImage() {

@@ -110,7 +110,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
             try {
                 caller = MemberCodec.decode(request.getSender());
             } catch (IllegalArgumentException e) {
-                throw Fault.of(ErrorCode.INVALID_REQUEST, "", "Hello cannot be read: " + e.getMessage())
+                throw Fault.of(ErrorCode.INVALID_REQUEST, "", "Malformed Hello request: " + e.getMessage())
                         .asException();
             }
             LocalMember open = calls.get();

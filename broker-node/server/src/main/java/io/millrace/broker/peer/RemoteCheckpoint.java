@@ -126,15 +126,16 @@ public final class RemoteCheckpoint implements CheckpointSource, AutoCloseable {
                         .build()));
         checkOpen(response.getOver());
         if (response.getData().size() > target.remaining()) {
-            throw new IOException(
-                    "broker " + broker + " gives " + response.getData().size() + " bytes of " + target.remaining());
+            throw new IOException("broker " + broker + " returned "
+                    + response.getData().size() + " bytes, but only " + target.remaining() + " were requested");
         }
         response.getData().copyTo(target);
     }
 
     private void checkOpen(boolean isOver) {
         if (isOver) {
-            throw new StorageException(Kind.GONE, "the checkpoint at broker " + broker + " is over");
+            throw new StorageException(
+                    Kind.GONE, "the checkpoint on broker " + broker + " has expired or was released");
         }
     }
 
@@ -153,7 +154,7 @@ public final class RemoteCheckpoint implements CheckpointSource, AutoCloseable {
                             .build()));
         } catch (IOException e) {
             LOG.info(
-                    "A checkpoint of shard {} stays at broker {} until its lease ends: {}",
+                    "Failed to release a checkpoint of shard {} on broker {}, which keeps it until its lease expires: {}",
                     shard,
                     broker,
                     e.getMessage());
