@@ -86,7 +86,7 @@ class QueueCommandsTest {
                 .isEqualTo("queue " + queue + ": ada is released\n");
         assertThat(run(millrace, 2, "queue", "postpone", queue, "0", "0")).isEmpty();
         run(millrace, 5, "queue", "postpone", queue, "0", "0", "--cancel");
-        assertThat(fake.err()).contains("was not published for later");
+        assertThat(fake.err()).contains("was not published with a delay");
         assertThat(run(millrace, 0, "queue", "delete", queue, "--force")).isEqualTo("deleted queue " + queue + "\n");
         run(millrace, 6, "work", queue, "--exec", "true");
     }

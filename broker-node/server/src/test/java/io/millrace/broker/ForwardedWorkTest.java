@@ -110,7 +110,7 @@ final class ForwardedWorkTest {
 
     @Test
     void errorsNameTheirCause() {
-        assertFailure("2", "missing", Status.Code.NOT_FOUND, "There is no such queue");
+        assertFailure("2", "missing", Status.Code.NOT_FOUND, "The queue does not exist");
         assertFailure("9", "q", Status.Code.UNAVAILABLE, "broker 9");
         assertFailure("two", "q", Status.Code.INVALID_ARGUMENT, "millrace-broker header must be a numeric broker ID");
     }

@@ -41,15 +41,15 @@ public final class Elections {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        Runnable look = () -> {
+        Runnable check = () -> {
             if (left(shards) <= 0) {
                 ended.complete(null);
             }
         };
-        partitions.listen(look);
-        look.run(); // a leader may have been elected before the listener was added
+        partitions.listen(check);
+        check.run(); // a leader may have been elected before the listener was added
         return ended.completeOnTimeout(null, left, TimeUnit.NANOSECONDS)
-                .whenComplete((nothing, failure) -> partitions.unlisten(look));
+                .whenComplete((nothing, failure) -> partitions.unlisten(check));
     }
 
     /** Returns the time to wait in nanoseconds; 0 or less: none. */

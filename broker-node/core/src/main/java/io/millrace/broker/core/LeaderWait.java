@@ -19,24 +19,24 @@ public record LeaderWait(Partitions partitions, Executor executor, long longestM
      * Runs {@code answer} on this thread if each shard has a leader. Otherwise it runs on another thread, when one more
      * shard has a leader or the time is over.
      */
-    public void then(Collection<Integer> shards, long mostMillis, Runnable answer) {
-        long missing = mostMillis <= 0 ? 0 : missing(shards);
+    public void then(Collection<Integer> shards, long maxWaitMillis, Runnable answer) {
+        long missing = maxWaitMillis <= 0 ? 0 : missing(shards);
         if (missing == 0) {
             answer.run();
             return;
         }
         CompletableFuture<Void> news = new CompletableFuture<>();
-        Runnable look = () -> {
+        Runnable check = () -> {
             if (missing(shards) < missing) {
                 news.complete(null);
             }
         };
-        partitions.listen(look);
-        look.run(); // a leader may have been elected before the listener was added
-        var unused = news.completeOnTimeout(null, Math.min(mostMillis, longestMillis), TimeUnit.MILLISECONDS)
+        partitions.listen(check);
+        check.run(); // a leader may have been elected before the listener was added
+        var unused = news.completeOnTimeout(null, Math.min(maxWaitMillis, longestMillis), TimeUnit.MILLISECONDS)
                 .thenRunAsync(
                         () -> {
-                            partitions.unlisten(look);
+                            partitions.unlisten(check);
                             answer.run();
                         },
                         executor);

@@ -159,7 +159,7 @@ public record ClassicGroups(
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
                             resource,
-                            "The group has members that use Millrace's own protocol. Stop them, or use another name.")
+                            "The group has active members that use the Millrace protocol. Stop them, or use another group name.")
                     .asException();
         }
     }
@@ -213,7 +213,7 @@ public record ClassicGroups(
             throw Fault.unknown(
                             ErrorCode.NOT_LEADER,
                             GroupName.resource(group.name()),
-                            "This broker does not coordinate the group any more. Commit again.")
+                            "This broker is no longer the group's coordinator. Retry the commit.")
                     .asException();
         }
     }

@@ -84,7 +84,7 @@ public final class ClassicLink {
             return new Members(
                     row.generation(), GroupMembers.parseFrom(row.members()), false, row.count() == 0, 0, Map.of());
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the stored members of a group cannot be read", e);
+            throw new IllegalStateException("cannot parse the stored members of the group", e);
         }
     }
 

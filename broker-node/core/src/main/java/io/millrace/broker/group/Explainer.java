@@ -52,13 +52,14 @@ public final class Explainer {
                     owner,
                     TimeUnit.NANOSECONDS.toMillis(seat.sinceNanosAgo()),
                     0,
-                    "has made no commit yet, so the lag includes all records of the partition.");
+                    "has not committed an offset yet, so the lag includes all records of the partition.");
         }
         if (standing.lag().records() == 0) {
-            return plain(Reason.CAUGHT_UP, "The group has read all there is.");
+            return plain(Reason.CAUGHT_UP, "The group has consumed all records.");
         }
         if (partition.paused()) {
-            return plain(Reason.PAUSED, "The group is paused here until it is resumed.");
+            return plain(
+                    Reason.PAUSED, "The partition is paused for this group. Run 'millrace group resume' to resume it.");
         }
         if (members.isEmpty()) {
             return plain(Reason.NO_MEMBERS, "The group has no members.");
@@ -67,10 +68,10 @@ public final class Explainer {
             return plain(Reason.BEING_ASSIGNED, "The group is rebalancing.");
         }
         if (seat == null || !seat.isWanted()) {
-            return plain(Reason.NOT_SUBSCRIBED, "No member reads the topic.");
+            return plain(Reason.NOT_SUBSCRIBED, "No member is subscribed to the topic.");
         }
         if (owner == null) {
-            return plain(Reason.BEING_ASSIGNED, "It has no owner yet: it is being assigned.");
+            return plain(Reason.BEING_ASSIGNED, "The partition is being assigned and has no owner yet.");
         }
         return ofOwner(standing, seat, owner);
     }
@@ -88,7 +89,7 @@ public final class Explainer {
                     owner,
                     heard,
                     0,
-                    "is not connected; it has until its session timeout to come back.");
+                    "is disconnected. It keeps the partition until its session times out.");
         }
         InProgress hand = owner.inHand().get(seat.partition());
         long inHand = hand == null ? 0 : hand.records();
@@ -98,14 +99,19 @@ public final class Explainer {
                     owner,
                     seatMillis,
                     inHand,
-                    "is to hand it over, and has not finished with it"
-                            + (inHand == 0 ? "." : ": " + inHand + " records are in its hands."));
+                    "has not yet released the partition, which is being reassigned"
+                            + (inHand == 0 ? "." : ". It is still processing " + inHand + " records."));
         }
         if (claims && standing.ownerEpoch() < seat.epoch()) {
-            return of(Reason.NOT_CLAIMED, owner, seatMillis, 0, "has not claimed it yet.");
+            return of(
+                    Reason.NOT_CLAIMED,
+                    owner,
+                    seatMillis,
+                    0,
+                    "was assigned the partition, but has not claimed it yet.");
         }
         if (hand != null) {
-            return of(Reason.IN_HAND, owner, hand.oldestMillis(), inHand, "works on " + inHand + " records.");
+            return of(Reason.IN_HAND, owner, hand.oldestMillis(), inHand, "is processing " + inHand + " records.");
         }
         long quiet = Math.min(seatMillis, quietMillis(standing));
         return quiet >= (claims ? IDLE_MILLIS : CLASSIC_IDLE_MILLIS)
@@ -115,9 +121,9 @@ public final class Explainer {
                         quiet,
                         0,
                         claims
-                                ? "reports nothing in hand, and does not commit."
-                                : "has not committed for a minute or more.")
-                : of(Reason.DELIVERING, owner, Math.max(0, quiet), 0, "reads and commits.");
+                                ? "is not processing any records and is not committing offsets."
+                                : "has not committed an offset for at least a minute.")
+                : of(Reason.DELIVERING, owner, Math.max(0, quiet), 0, "is consuming records and committing offsets.");
     }
 
     private long quietMillis(PositionStanding standing) {

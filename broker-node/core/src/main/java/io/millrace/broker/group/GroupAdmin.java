@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 public record GroupAdmin(
         Partitions partitions,
         HomeGroups groups,
-        GroupInspector look,
+        GroupInspector inspector,
         ShardCommands commands,
         GroupPositions positions,
         GroupCoordinator coordinator,
@@ -144,7 +144,7 @@ public record GroupAdmin(
 
     private List<PartitionId> selected(Caller caller, HomeGroup known, Selection selection, long deadlineNanos) {
         if (selection.topic().isEmpty()) {
-            return List.copyOf(look.standings(known, deadlineNanos).keySet());
+            return List.copyOf(inspector.standings(known, deadlineNanos).keySet());
         }
         Topic topic = partitions.topic(caller, selection.topic());
         List<Integer> numbers = partitions.numbers(topic, selection.numbers());
@@ -153,7 +153,7 @@ public record GroupAdmin(
                 throw Fault.of(
                                 ErrorCode.UNKNOWN_PARTITION,
                                 Topic.resource(topic.name(), number),
-                                "The topic has the partitions 0 to "
+                                "The partition does not exist. The topic has partitions 0 to "
                                         + (topic.partitions().size() - 1) + ".")
                         .asException();
             }
@@ -180,8 +180,8 @@ public record GroupAdmin(
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
                             known.resource(),
-                            "The group is not paused: Kafka's clients use it, and they read without naming their group."
-                                    + " Stop the consumers, or call pause() in them.")
+                            "Cannot pause a group of Kafka consumers, because their fetch requests do not identify the group."
+                                    + " Stop the consumers, or call pause() on them.")
                     .asException();
         }
         List<PartitionId> selected = selected(caller, known, selection, deadlineNanos);
@@ -219,12 +219,12 @@ public record GroupAdmin(
     }
 
     private void refuseMembers(HomeGroup known, long deadlineNanos) {
-        int members = look.members(known, deadlineNanos).summary().members();
+        int members = inspector.members(known, deadlineNanos).summary().members();
         if (members > 0) {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
                             known.resource(),
-                            "The group has " + members + " members. Stop them, or delete it by force.")
+                            "The group has " + members + " members. Stop them, or force the deletion.")
                     .asException();
         }
     }
@@ -269,7 +269,7 @@ public record GroupAdmin(
             }
         }
         change(known, new ShardCommand.DropGroup(id), deadlineNanos);
-        LOG.info("Group {} is gone, id {}", known.name(), id);
+        LOG.info("Deleted group {} (id {})", known.name(), id);
     }
 
     /**
@@ -282,7 +282,7 @@ public record GroupAdmin(
                 try {
                     finishDeletion(known, nanos.getAsLong() + timeoutNanos);
                 } catch (FaultException e) {
-                    LOG.warn("Group {} is not deleted yet: {}", known.name(), e.getMessage());
+                    LOG.warn("Failed to delete group {}; will retry: {}", known.name(), e.getMessage());
                 }
             }
         }

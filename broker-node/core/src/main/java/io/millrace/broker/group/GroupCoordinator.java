@@ -154,7 +154,7 @@ public final class GroupCoordinator {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
                             GroupName.resource(name),
-                            "The group has members that use Kafka's protocol. Stop them, or use another name.")
+                            "The group has active members that use the Kafka protocol. Stop them, or use another group name.")
                     .asException();
         }
         subscribe(home, group, joining, deadlineNanos);
@@ -177,7 +177,10 @@ public final class GroupCoordinator {
         try {
             return group.equals(home.groups().get(group.name())) ? live(home, group) : null;
         } catch (FaultException e) {
-            LOG.debug("Group {} is not coordinated here: {}", QualifiedName.ofKey(group.name()), e.getMessage());
+            LOG.debug(
+                    "This broker is not the coordinator of group {}: {}",
+                    QualifiedName.ofKey(group.name()),
+                    e.getMessage());
             return null;
         }
     }

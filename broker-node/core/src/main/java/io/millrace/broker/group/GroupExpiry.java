@@ -90,7 +90,7 @@ public final class GroupExpiry {
             throw Fault.of(
                             ErrorCode.OVERLOADED,
                             "shard/" + home.id(),
-                            "The cluster has as many groups as limits.groups allows, and is deleting unused ones."
+                            "The cluster has reached the maximum number of groups (limits.groups) and is deleting unused groups."
                                     + " Try again.")
                     .asException();
         }
@@ -147,7 +147,7 @@ public final class GroupExpiry {
                     deleted++;
                 }
             } catch (FaultException e) {
-                LOG.debug("A group of shard {} is left for the next pass: {}", home.id(), e.getMessage());
+                LOG.debug("Failed to expire a group in shard {}; will retry: {}", home.id(), e.getMessage());
             }
         }
         return deleted;

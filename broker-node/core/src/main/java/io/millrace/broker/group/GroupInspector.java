@@ -72,7 +72,7 @@ public record GroupInspector(
     public List<GroupSummary> ledHere(Caller caller, long deadlineNanos) {
         if (!Uninterruptibles.tryAcquireUninterruptibly(
                 listings, Duration.ofNanos(deadlineNanos - nanos.getAsLong()))) {
-            throw Fault.of(ErrorCode.OVERLOADED, "", "Too many clients list the groups at the same time. Try again.")
+            throw Fault.of(ErrorCode.OVERLOADED, "", "Too many concurrent requests to list groups. Try again.")
                     .asException();
         }
         try {
@@ -319,7 +319,7 @@ public record GroupInspector(
                                         : Fault.of(
                                                 ErrorCode.POSITION_NOT_READY,
                                                 Topic.resource(topic.name(), number),
-                                                "The group has no position here yet.")));
+                                                "The group has no committed offset for this partition yet.")));
             }
         }
     }

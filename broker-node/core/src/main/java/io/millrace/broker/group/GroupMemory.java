@@ -100,7 +100,7 @@ public final class GroupMemory {
         }
         synchronized (lock) {
             if (waitingBytes > 0 && waitingBytes + bytes > maxBytes / 2) {
-                throw Fault.of(ErrorCode.OVERLOADED, "", "Too many large requests of groups are waiting. Try again.")
+                throw Fault.of(ErrorCode.OVERLOADED, "", "Too many large group requests are pending. Try again.")
                         .asException();
             }
             waitingBytes += bytes;
@@ -129,11 +129,12 @@ public final class GroupMemory {
                 return;
             }
             refusedAt = nanos.getAsLong();
-            String message = "The members of groups occupy " + usedBytes + " of " + maxBytes + " bytes at this broker,"
-                    + " and " + growthBytes + " more do not fit. Stop unused members, or raise limits.bytes-in-flight.";
+            String message = "Group members use " + usedBytes + " of " + maxBytes + " bytes of memory on this broker,"
+                    + " and the request needs " + growthBytes
+                    + " more. Stop unused members, or increase limits.bytes-in-flight.";
             if (nanos.getAsLong() - warnedAt >= WARN_NANOS) {
                 warnedAt = nanos.getAsLong();
-                LOG.warn("A request for {} is refused. {}", resource, message);
+                LOG.warn("Rejected a request for {}: {}", resource, message);
             }
             throw Fault.of(ErrorCode.OVERLOADED, resource, message).asException();
         }

@@ -61,7 +61,7 @@ record GroupPositions(PositionCalls calls, Executor executor, LongSupplier nanos
                     all(shard, group, nanos.getAsLong() + OPEN_NANOS)
                             .forEach(one -> lags.put(one.partition(), one.lag().records()));
                 } catch (FaultException e) {
-                    LOG.debug("What group {} has left in shard {} is not known: {}", group, shard, e.getMessage());
+                    LOG.debug("Failed to get the lag of group {} in shard {}: {}", group, shard, e.getMessage());
                 }
             }
             known.accept(lags);

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Periodically checks all groups that this broker coordinates. It measures their lag. It also detects partitions that
  * deliver nothing although there are unread records and the owner is processing none. One thread runs the checks; any
- * thread may read the figures.
+ * thread may read the counters.
  */
 public final class GroupWatch {
     private static final Logger LOG = LoggerFactory.getLogger(GroupWatch.class);
@@ -69,7 +69,7 @@ public final class GroupWatch {
                         all.add(new TopicLag(group.name(), topic, lag.records(), lag.bytes(), lag.millis())));
             } catch (FaultException e) {
                 // The group is being deleted, or its shard moved to another broker, which checks it now.
-                LOG.debug("Group {} is left out: {}", group.name(), e.getMessage());
+                LOG.debug("Skipped the lag check of group {}: {}", group.name(), e.getMessage());
             }
         }
         idle = idleNow;
@@ -79,11 +79,11 @@ public final class GroupWatch {
     /**
      * Reports a partition that is idle in two consecutive checks. One check may fall between two commits of a reader.
      */
-    private void found(Seat seat, int looks, String why) {
-        if (looks == 2) {
+    private void found(Seat seat, int checks, String why) {
+        if (checks == 2) {
             stalls.increment();
             LOG.warn(
-                    "Group {} gets nothing of {}/{}, though there is something to read. {}",
+                    "Group {} is stalled on partition {}/{}, which has unread records. {}",
                     seat.group(),
                     seat.topic(),
                     seat.partition(),

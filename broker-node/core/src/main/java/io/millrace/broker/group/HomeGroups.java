@@ -43,7 +43,7 @@ record HomeGroups(Partitions partitions) {
             throw Fault.of(
                             ErrorCode.UNKNOWN_GROUP,
                             GroupName.resource(name),
-                            "There is no such group. List the groups.")
+                            "The group does not exist. List the groups to check its name.")
                     .asException();
         }
         return new HomeGroup(home, group);

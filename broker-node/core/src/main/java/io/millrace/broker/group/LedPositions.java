@@ -156,7 +156,10 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
     private static Position position(Place place, UUID group) {
         Position known = place.shard().groups().position(place.id(), group);
         if (known == null) {
-            throw Fault.of(ErrorCode.POSITION_NOT_READY, place.resource(), "The group has no position here yet.")
+            throw Fault.of(
+                            ErrorCode.POSITION_NOT_READY,
+                            place.resource(),
+                            "The group has no committed offset for this partition yet.")
                     .asException();
         }
         return known;

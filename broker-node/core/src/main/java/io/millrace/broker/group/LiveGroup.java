@@ -145,7 +145,9 @@ final class LiveGroup {
 
         Map.copyOf(lines).forEach((stream, line) -> {
             if (!line.isAllowed()) {
-                LOG.info("A member leaves group {}: its user may not read in it any more", qualifiedName());
+                LOG.info(
+                        "Removing a member from group {}: its user is no longer authorized to read from the group",
+                        qualifiedName());
                 on(new GroupEvent.Left(stream));
             }
         });
@@ -214,7 +216,7 @@ final class LiveGroup {
         }
         // A group that is being deleted refuses; the deletion also ends this object.
         LOG.debug(
-                "Owners of group {} are not committed: {}",
+                "Failed to commit the partition assignment of group {}: {}",
                 qualifiedName(),
                 result != null ? result.refusal() : failure);
         on(new GroupEvent.Lost(proposal));
@@ -376,7 +378,7 @@ final class LiveGroup {
             refresh();
         } else {
             LOG.info(
-                    "Group {} has positions on {} of {} new partitions; the others follow",
+                    "Initialized the offsets of group {} on {} of {} new partitions; will retry the others",
                     qualifiedName(),
                     now.size(),
                     wanted);

@@ -183,7 +183,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
                                 ? new Answer.Failed<>(Fault.of(
                                         ErrorCode.POSITION_NOT_READY,
                                         place.resource(),
-                                        "The group " + groupName + " has no position here yet."))
+                                        "Group " + groupName + " has no committed offset for this partition yet."))
                                 : new Answer.Value<>(new Standing(
                                         number,
                                         position,
@@ -202,8 +202,8 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
             throw Fault.of(
                             ErrorCode.METADATA_TOO_LARGE,
                             place.resource(),
-                            "The metadata of the position has " + bytes + " bytes; at most "
-                                    + Position.MAX_METADATA_BYTES + " are kept.",
+                            "The offset metadata is " + bytes + " bytes, which exceeds the maximum of "
+                                    + Position.MAX_METADATA_BYTES + " bytes.",
                             new Fault.LimitHit("position.metadata.bytes", Position.MAX_METADATA_BYTES, bytes))
                     .asException();
         }

@@ -77,8 +77,10 @@ final class Leases {
                 .mapToLong(lease -> lease.endNanos() - nowNanos)
                 .max()
                 .orElse(0);
-        return (unclaimed == 0 ? "" : unclaimed + " may be with workers that had them from an earlier leader. ")
-                + "The last lease ends in " + TimeUnit.NANOSECONDS.toMillis(Math.max(0, lastNanos))
+        return (unclaimed == 0
+                        ? ""
+                        : unclaimed + " messages were leased by a previous leader and may still be in progress. ")
+                + "The last lease expires in " + TimeUnit.NANOSECONDS.toMillis(Math.max(0, lastNanos))
                 + " ms, unless it is extended.";
     }
 

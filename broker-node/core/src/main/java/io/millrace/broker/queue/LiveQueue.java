@@ -176,7 +176,7 @@ final class LiveQueue {
         connected += wasConnected ? 0 : 1;
         worker.begin(options, thread.nanos());
         if (before != null) {
-            before.end(Fault.of(ErrorCode.CANCELLED, resource(), "The worker has come on another stream."));
+            before.end(Fault.of(ErrorCode.CANCELLED, resource(), "The worker reconnected on another stream."));
         }
         follow();
         scheduleCheck();
@@ -497,7 +497,7 @@ final class LiveQueue {
     private void watch(int partition, PartitionFeed feed) {
         if (feed.isStalled()) {
             LOG.warn(
-                    "{} has handed out nothing of partition {} for 5 s, though there are messages, and workers that want some",
+                    "{} has delivered no messages from partition {} for 5 s, although messages are ready and workers have credit",
                     resource(),
                     partition);
             onStall.run();

@@ -147,7 +147,7 @@ public final class PartitionFeed {
     private void take(RowWatch.Known now) {
         QueueMark mark = now.mark();
         if (mark == null) {
-            restart("the queue is gone from the partition");
+            restart("the queue no longer exists on the partition");
             return;
         }
         scan.begin(mark);
@@ -234,7 +234,7 @@ public final class PartitionFeed {
         limiting.expire(now);
         limiting.shorten(isReadAhead(now));
         if (!isLeasing && !queue.settings().paused()) {
-            handOut(now);
+            deliver(now);
         }
         if (!isLeasing && (writes.hasLater() || (scan.isAtEnd() && writes.hasHoles()))) {
             lease(List.of(), rows.orders());
@@ -301,7 +301,7 @@ public final class PartitionFeed {
 
     // ---- delivery
 
-    private void handOut(long now) {
+    private void deliver(long now) {
         List<Offer> chosen = offering.choose(now);
         if (!chosen.isEmpty()) {
             isLeasing = true;
@@ -496,7 +496,7 @@ public final class PartitionFeed {
     /** Closes the feed because its state may be wrong; a new feed reads everything again. */
     private void restart(String why) {
         if (!log.isClosed()) {
-            LOG.info("{} of {} restarts: {}", queue.resource(), place.resource(), why);
+            LOG.info("Restarting delivery of {} from {}: {}", queue.resource(), place.resource(), why);
             close();
             queue.lost(this);
         }

@@ -91,7 +91,7 @@ public final class QueueDispatch {
         return dispatch;
     }
 
-    /** Sets the receiver of the queues' events. It is told of all active queues, whose messages may have died before. */
+    /** Sets the receiver of the queues' events. It is notified of all active queues, whose messages may have died before. */
     public void listen(QueueListener receiver) {
         listener = receiver;
         thread.run(() -> live.values().forEach(LiveQueue::died));
@@ -224,7 +224,7 @@ public final class QueueDispatch {
             throw Fault.of(
                             ErrorCode.UNKNOWN_QUEUE,
                             QueueEntry.resource(queue),
-                            "There is no such queue. List the queues, or create it first.")
+                            "The queue does not exist. Check its name, or create it first.")
                     .asException();
         }
         return topic;
@@ -263,20 +263,20 @@ public final class QueueDispatch {
                 known.queues().values().forEach(entry -> changed(entry.id(), now));
             }
             if (now != null) {
-                tend(now);
+                activateLimited(now);
             }
         }
         List<Leader> leadersNow =
                 image.shards().keySet().stream().map(partitions::leader).toList();
         if (!leadersNow.equals(leaders)) {
             leaders = leadersNow;
-            limited.in(seen).forEach(this::tend);
+            limited.in(seen).forEach(this::activateLimited);
             List.copyOf(live.values()).forEach(LiveQueue::follow);
             live.values().removeIf(LiveQueue::isIdle);
         }
     }
 
-    /** @param topic null: it is gone */
+    /** @param topic null: it was deleted */
     private void changed(UUID queue, @Nullable Topic topic) {
         LiveQueue known = live.get(queue);
         if (known != null) {
@@ -296,7 +296,7 @@ public final class QueueDispatch {
     }
 
     /** Activates queues that have limits, with or without workers. */
-    private void tend(Topic topic) {
+    private void activateLimited(Topic topic) {
         for (QueueEntry entry : topic.queues().values()) {
             if (isLimited(entry)) {
                 LiveQueue queue = live.computeIfAbsent(entry.id(), any -> begin(topic, entry));

@@ -89,7 +89,8 @@ final class Settlements {
         Fault fault = Fault.of(
                 ErrorCode.LEASE_EXPIRED,
                 resource,
-                "Attempt " + wanted.attempt() + " of the message at " + wanted.offset() + " is over; now it is "
+                "Attempt " + wanted.attempt() + " of the message at offset " + wanted.offset()
+                        + " has ended. The message is now "
                         + outcome.record().state() + ", attempt "
                         + outcome.record().attempt() + ".");
         return new Settled(fault, false, outcome.record());

@@ -126,7 +126,7 @@ class ExplainerTest {
         SeatView owned = seat(ANN, true, false);
         Explanation held = why(standing(5, 7, 0), owned, false, group(owned, true, 2));
         assertThat(held)
-                .isEqualTo(
-                        new Explanation(Reason.IN_HAND, ANN, 90_000, 2, "Member ann at 10.0.0.7 works on 2 records."));
+                .isEqualTo(new Explanation(
+                        Reason.IN_HAND, ANN, 90_000, 2, "Member ann at 10.0.0.7 is processing 2 records."));
     }
 }

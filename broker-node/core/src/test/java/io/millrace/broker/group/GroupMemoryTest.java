@@ -18,7 +18,7 @@ final class GroupMemoryTest {
         memory.holdUntil(first, 20 * MIB);
         memory.holdUntil(new CompletableFuture<>(), 1000);
         assertThatThrownBy(() -> memory.holdUntil(new CompletableFuture<>(), MIB))
-                .hasMessageContaining("large requests");
+                .hasMessageContaining("large group requests");
 
         first.completeExceptionally(new IllegalStateException());
         memory.holdUntil(new CompletableFuture<>(), 4 * MIB);

@@ -67,8 +67,8 @@ final class MemberWrites {
         byte[] members = MembersCodec.encode(write.snapshot());
         if (members.length > Snapshot.MAX_BYTES) {
             LOG.warn(
-                    "Group {} is refused: its subscriptions and assignments have {} bytes, more than {}. Use fewer "
-                            + "members or topics",
+                    "Cannot store group {}: its subscriptions and assignments are {} bytes, which exceeds the maximum"
+                            + " of {}. Use fewer members or topics",
                     group.name(),
                     members.length,
                     Snapshot.MAX_BYTES);
@@ -92,7 +92,10 @@ final class MemberWrites {
             end(done, KafkaError.NONE);
             return;
         }
-        LOG.info("Members of group {} are not stored: {}", group.name(), result != null ? result.refusal() : failure);
+        LOG.info(
+                "Failed to store the members of group {}: {}",
+                group.name(),
+                result != null ? result.refusal() : failure);
         end(done, KafkaError.NOT_COORDINATOR);
     }
 

@@ -43,7 +43,7 @@ final class MembersCodec {
         try {
             in = GroupMembers.parseFrom(stored.members());
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the stored members of a group cannot be read", e);
+            throw new IllegalStateException("cannot parse the stored members of the group", e);
         }
         return new Snapshot(
                 stored.generation(),

@@ -172,7 +172,7 @@ final class RunningGroup {
                             .mayOrReport(
                                     Operation.READ, Resource.group(opened.name().name()))) {
                 LOG.info(
-                        "Member {} leaves group {}: user {} may not read in it any more",
+                        "Removing member {} from group {}: user {} is no longer authorized to read from the group",
                         one.getKey(),
                         opened.name(),
                         login.caller().user());

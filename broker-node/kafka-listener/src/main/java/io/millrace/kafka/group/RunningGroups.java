@@ -203,14 +203,14 @@ final class RunningGroups implements Coordinator {
         if (now >= warnAfter) {
             warnAfter = now + WARN_NANOS;
             LOG.warn(
-                    "Group {} is refused: groups of Kafka clients need formats 2. When all brokers run this release, "
-                            + "run: millrace cluster finalize",
+                    "Rejected a request for group {}: Kafka consumer groups require formats version 2. Once all brokers"
+                            + " run this release, run: millrace cluster finalize",
                     name);
         }
         return Fault.of(
                         ErrorCode.SHARD_UNAVAILABLE,
                         GroupName.resource(name),
-                        "The cluster's formats are too old for groups of Kafka clients. Run 'millrace cluster finalize'.")
+                        "Kafka consumer groups are not available until the cluster's upgrade is finalised. Run 'millrace cluster finalize'.")
                 .asException();
     }
 

@@ -169,7 +169,7 @@ public final class Assignment {
         while (to != fullest) {
             Step step = ways.get(to);
             if (step == null) {
-                throw new IllegalStateException("a way without a beginning");
+                throw new IllegalStateException("the chain of partition moves has no start");
             }
             to.add(take(step.from(), to, step.topic()));
             to = step.from();
@@ -184,7 +184,7 @@ public final class Assignment {
     private PartitionId take(Share from, Share to, UUID topic) {
         TreeSet<Integer> numbers = from.owned.get(topic);
         if (numbers == null) {
-            throw new IllegalStateException("nothing to take");
+            throw new IllegalStateException("the member has no partition of the topic to move");
         }
         PartitionId taken = numbers.descendingSet().stream()
                 .map(number -> new PartitionId(topic, number))

@@ -39,7 +39,7 @@ public final class DeadLetterTrigger {
                 copy.accept(topic);
             });
         } catch (RejectedExecutionException e) {
-            LOG.debug("The broker stops. The next leader copies the dead messages", e);
+            LOG.debug("Skipped dead-lettering, because the broker is shutting down; the next leader will resume it", e);
         }
     }
 }

@@ -122,7 +122,10 @@ public final class DeadLetters {
         } catch (FaultException e) {
             String problem = String.valueOf(e.getMessage());
             if (!problem.equals(problems.put(queue.id(), problem))) {
-                LOG.warn("Dead messages of queue {} stay where they are: {}", known.qualifiedName(), problem);
+                LOG.warn(
+                        "Failed to copy the dead messages of queue {} to its dead-letter topic; will retry: {}",
+                        known.qualifiedName(),
+                        problem);
             }
         }
     }
@@ -209,7 +212,11 @@ public final class DeadLetters {
             if (fault == null) {
                 copied.add(offsets.get(i));
             } else {
-                LOG.debug("The dead message at {} of queue {} stays: {}", offsets.get(i), known.qualifiedName(), fault);
+                LOG.debug(
+                        "Failed to dead-letter the message at offset {} of queue {}: {}",
+                        offsets.get(i),
+                        known.qualifiedName(),
+                        fault);
             }
         }
         return copied;

@@ -66,12 +66,12 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
                 admin.nanos())) {
             LogRecord record = loaded.value().records().get(offset);
             if (record == null) {
-                throw refused(queue, "There is no message at " + offset + " of partition " + partition + ".");
+                throw refused(queue, "There is no message at offset " + offset + " of partition " + partition + ".");
             }
             terms = source.terms(List.of(record), known.queue().settings()).get(0);
         }
         if (terms.dueMicros() == 0) {
-            throw refused(queue, "The message at " + offset + " was not published for later.");
+            throw refused(queue, "The message at offset " + offset + " was not published with a delay.");
         }
         long dueMicros = isCancelled
                 ? 0
@@ -84,7 +84,10 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
                 known.queue().resource(),
                 deadlineNanos);
         if (result instanceof QueueResult.Postponed done && done.state() != null) {
-            throw refused(queue, "It is too late: the message at " + offset + " is " + done.state() + " by now.");
+            throw refused(
+                    queue,
+                    "The message at offset " + offset + " can no longer be postponed or cancelled: it is already "
+                            + done.state() + ".");
         }
     }
 

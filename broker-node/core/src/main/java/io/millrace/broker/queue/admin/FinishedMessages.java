@@ -43,7 +43,7 @@ public final class FinishedMessages {
         boolean isLow = space.usable() < lowBytes;
         if (isLow && !wasLow) {
             LOG.info(
-                    "The disk has less than {} bytes free: AMQP queues keep no finished messages until it has more",
+                    "Free disk space is below {} bytes; AMQP queues will not retain finished messages until space is freed",
                     lowBytes);
         }
         wasLow = isLow;

@@ -53,11 +53,11 @@ public record ParkedKeys(QueueAdmin admin) {
 
     private boolean add(Caller caller, String queue, ByteString key, String reason, long deadlineNanos) {
         if (key.size() > LONGEST_KEY || reason.length() > LONGEST_REASON) {
-            throw refused(queue, "A key to park has at most 4,096 bytes, a reason 1,000 characters.");
+            throw refused(queue, "The key must be at most 4,096 bytes, and the reason at most 1,000 characters.");
         }
         Named known = admin.get(caller, queue);
         if (of(known).size() >= MOST) {
-            throw refused(queue, "At most 1,000 keys of a queue are parked. Pause the queue instead.");
+            throw refused(queue, "A queue can have at most 1,000 parked keys. Pause the queue instead.");
         }
         return set(known, key, new ParkedKey(key, reason, 0), deadlineNanos);
     }
@@ -72,7 +72,7 @@ public record ParkedKeys(QueueAdmin admin) {
     private boolean set(Named known, ByteString key, @Nullable ParkedKey parked, long deadlineNanos) {
         QueueEntry queue = known.queue();
         if (!queue.settings().keyed()) {
-            throw refused(queue.name(), "The queue does not look at keys (unordered).");
+            throw refused(queue.name(), "Keys cannot be parked, because the queue is unordered and ignores keys.");
         }
         long hash = Objects.requireNonNull(MessageTerms.keyHash(key.toByteArray()));
         boolean isChanged = false;

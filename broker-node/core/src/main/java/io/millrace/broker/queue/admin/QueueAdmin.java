@@ -103,7 +103,7 @@ public record QueueAdmin(
         throwIf(TopicName.queueFault(name));
         if (!TopicName.isOldQueueName(name)) {
             Formats.require(
-                    Formats.SECOND, metadata.image(), "A queue name with other characters than a-z A-Z 0-9 . _ -");
+                    Formats.SECOND, metadata.image(), "A queue name with characters other than a-z A-Z 0-9 . _ -");
         }
         throwIf(fault(name, settings));
         checkDeadLetters(caller, topicName, name, settings);
@@ -116,7 +116,7 @@ public record QueueAdmin(
     private void finishCreation(Topic topic, QueueEntry queue, long deadlineNanos) {
         onShards(topic, queue, new QueueChange.Attach(queue.atStart()), deadlineNanos);
         metadata.put(topic.id(), queue.withState(QueueEntry.State.LIVE));
-        LOG.info("Queue {} is there, on topic {}, id {}", queue.name(), topic.qualifiedName(), queue.id());
+        LOG.info("Created queue {} on topic {} (id {})", queue.name(), topic.qualifiedName(), queue.id());
     }
 
     void onShards(Topic topic, QueueEntry queue, QueueChange change, long deadlineNanos) {
@@ -124,7 +124,10 @@ public record QueueAdmin(
             QueueResult result = execute(
                     shard, new OnQueue(topic.id(), OnQueue.ALL, queue.id(), change), queue.resource(), deadlineNanos);
             if (result instanceof QueueResult.Unknown && change instanceof QueueChange.Attach) {
-                throw Fault.of(ErrorCode.TOPIC_NOT_READY, topic.resource(), "Its partitions are not there.")
+                throw Fault.of(
+                                ErrorCode.TOPIC_NOT_READY,
+                                topic.resource(),
+                                "The topic's partitions have not been created yet.")
                         .asException();
             }
         }
@@ -170,7 +173,7 @@ public record QueueAdmin(
             throw Fault.of(
                             ErrorCode.INVALID_CONFIG,
                             known.queue().resource(),
-                            "lease_millis stays as it was created: workers may hold leases of that length.")
+                            "lease_millis cannot be changed after the queue is created, because workers may hold leases of that duration.")
                     .asException();
         }
         metadata.put(known.topic().id(), known.queue().withSettings(settings));
@@ -201,8 +204,8 @@ public record QueueAdmin(
         if (settings.deadLetterTopic().equals(topic)) {
             throw invalid(
                             QueueEntry.resource(queue),
-                            "The dead_letter_topic is another one than the queue's: it would hand out its dead"
-                                    + " messages again.")
+                            "dead_letter_topic must differ from the queue's topic. Otherwise the queue would"
+                                    + " redeliver its dead messages.")
                     .asException();
         }
         if (!settings.deadLetterTopic().isEmpty()) {
@@ -214,19 +217,20 @@ public record QueueAdmin(
     private static @Nullable Fault fault(String queue, Settings settings) {
         String resource = QueueEntry.resource(queue);
         if (settings.leaseMillis() < 1_000 || settings.leaseMillis() > LONGEST_MILLIS) {
-            return invalid(resource, "lease_millis is from 1,000 to 43,200,000 (12 hours).");
+            return invalid(resource, "lease_millis must be between 1,000 and 43,200,000 (12 hours).");
         }
         if (settings.maxFailures() < 0) {
-            return invalid(resource, "max_failures is at least 0, which is: never dead.");
+            return invalid(resource, "max_failures must be at least 0 (0 means unlimited retries).");
         }
         if (settings.retryDelayMillis() < 0
                 || settings.maxRetryDelayMillis() < settings.retryDelayMillis()
                 || settings.maxRetryDelayMillis() > LONGEST_MILLIS) {
             return invalid(
-                    resource, "retry_delay_millis is from 0 to max_retry_delay_millis, and that at most 43,200,000.");
+                    resource,
+                    "retry_delay_millis must be between 0 and max_retry_delay_millis, which must be at most 43,200,000.");
         }
         if (settings.lookAhead() < 1 || settings.lookAhead() > FARTHEST_AHEAD) {
-            return invalid(resource, "look_ahead is from 1 to 100,000.");
+            return invalid(resource, "look_ahead must be between 1 and 100,000.");
         }
         String problem = settings.limits().problem();
         return problem == null ? null : invalid(resource, problem);
@@ -260,7 +264,7 @@ public record QueueAdmin(
             throw Fault.of(
                             ErrorCode.QUEUE_NOT_EMPTY,
                             known.queue().resource(),
-                            "The queue has " + dead + " dead messages. Redrive them, or delete it by force.")
+                            "The queue has " + dead + " dead messages. Redrive them, or force the deletion.")
                     .asException();
         }
     }
@@ -268,7 +272,7 @@ public record QueueAdmin(
     private void finishDeletion(Topic topic, QueueEntry queue, long deadlineNanos) {
         onShards(topic, queue, new QueueChange.Detach(), deadlineNanos);
         metadata.remove(topic.id(), queue.id());
-        LOG.info("Queue {} is gone, id {}", topic.namespace().qualify(queue.name()), queue.id());
+        LOG.info("Deleted queue {} (id {})", topic.namespace().qualify(queue.name()), queue.id());
     }
 
     /** Finishes interrupted creations and deletions. A fault is logged, and the queue is left for the next call. */
@@ -289,7 +293,11 @@ public record QueueAdmin(
                     finishDeletion(known.topic(), queue, deadline);
                 }
             } catch (FaultException e) {
-                LOG.warn("Queue {} stays {}: {}", known.qualifiedName(), queue.state(), e.getMessage());
+                LOG.warn(
+                        "Queue {} is still in state {}; will retry: {}",
+                        known.qualifiedName(),
+                        queue.state(),
+                        e.getMessage());
             }
         }
     }
@@ -319,7 +327,7 @@ public record QueueAdmin(
                 throw Fault.of(
                                 ErrorCode.QUEUE_NOT_READY,
                                 Topic.resource(known.topic().name(), number),
-                                "The partition does not know the queue yet.")
+                                "The queue has not been created on this partition yet.")
                         .asException();
             }
             return new Standing(number, null, leader, mark, status.logEnd());
@@ -374,7 +382,7 @@ public record QueueAdmin(
             throw Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             Topic.resource(known.topic().name(), number),
-                            "This broker has no replica of the partition. Ask another one.")
+                            "This broker has no replica of the partition. Send the request to another broker.")
                     .asException();
         }
         return shard;

@@ -70,9 +70,9 @@ public final class FeedLog {
                 refused.accept(fault);
             } else if (result.result() instanceof ShardCommand.QueueChanged changed
                     && !(changed.result() instanceof QueueResult.Unknown)) {
-                whole(() -> then.accept(changed.result()));
+                runOrRestart(() -> then.accept(changed.result()));
             } else {
-                lost.accept("the partition does not know the queue");
+                lost.accept("the queue does not exist on the partition");
                 refused.accept(notReady());
             }
         });
@@ -82,7 +82,7 @@ public final class FeedLog {
         return Fault.of(
                 ErrorCode.QUEUE_NOT_READY,
                 place.resource(),
-                "The partition has a new leader, which looks at the queue. Try again.");
+                "The partition's new leader is loading the queue. Try again.");
     }
 
     /** Reads records on another thread, and calls {@code then} on the queues' thread. Their memory is released after it. */
@@ -94,7 +94,7 @@ public final class FeedLog {
             }
             try (loaded) {
                 if (!isClosed) {
-                    whole(() -> then.accept(loaded.value()));
+                    runOrRestart(() -> then.accept(loaded.value()));
                 }
             }
         });
@@ -106,7 +106,7 @@ public final class FeedLog {
             if (failure != null) {
                 lost.accept(String.valueOf(failure.getMessage()));
             } else if (!isClosed) {
-                whole(() -> then.accept(found));
+                runOrRestart(() -> then.accept(found));
             }
         });
     }
@@ -115,11 +115,11 @@ public final class FeedLog {
      * Runs a task that must complete. After a task that fails halfway the feed would wait for ever, so it has to
      * restart.
      */
-    private void whole(Runnable task) {
+    private void runOrRestart(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException e) {
-            LOG.warn("{}: what came from the log could not be taken", place.resource(), e);
+            LOG.warn("{}: failed to process records from the log", place.resource(), e);
             lost.accept(String.valueOf(e.getMessage()));
         }
     }

@@ -128,7 +128,7 @@ final class RecordReading {
                     decode(read.batches(), batch);
                 }
             } catch (InvalidBatchException e) {
-                LOG.warn("{}: the batch at {} cannot be unpacked: {}", place.resource(), next, e.getMessage());
+                LOG.warn("{}: failed to decode the batch at offset {}: {}", place.resource(), next, e.getMessage());
                 markUnreadable(end);
             }
             if (isFull) {
@@ -199,7 +199,7 @@ final class RecordReading {
                 && fault.detail() instanceof Fault.OffsetRange range
                 && range.logStart() > next) {
             LOG.warn(
-                    "{}: records from {} to {} have expired, and are lost to a queue that had not done them all",
+                    "{}: the records from offset {} to {} were deleted before a queue had processed all of them; skipping them",
                     place.resource(),
                     next,
                     range.logStart());

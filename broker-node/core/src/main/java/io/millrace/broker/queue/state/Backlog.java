@@ -113,7 +113,7 @@ public final class Backlog {
         Job job = new Job(offset, facts, lane, expiresNanos(facts), 0, attempt, failures, 0);
         if (lane != null) {
             if (lane.out() != null) {
-                throw new IllegalStateException("of key " + lane.key() + " two records are out");
+                throw new IllegalStateException("two records with key " + lane.key() + " are leased");
             }
             lane.out(job);
         }

@@ -3,14 +3,15 @@ package io.millrace.broker.queue.worker;
 /** Why messages of a partition are not delivered. The first reason that applies is reported. */
 public enum QueueReason {
     LED_ELSEWHERE("Another broker leads the partition, or it has no leader."),
-    QUEUE_PAUSED("The queue is paused; 'millrace queue resume' ends that."),
+    QUEUE_PAUSED("The queue is paused. Run 'millrace queue resume' to resume it."),
     NO_WORKERS("The queue has no consumers: no worker is connected to the broker that leads the partition."),
-    BEGINNING("The partition has a new leader, which looks at the queue."),
-    ALL_DONE("There is nothing left to do."),
-    ALL_LEASED("Workers are at all that may go out now, or at messages of the same keys."),
-    NOT_DUE("What is left waits for its time: for its next try, or as it was published."),
-    KEYS_PARKED("What is left is of keys that are parked; 'millrace queue unpark' ends that."),
-    WORKERS_BUSY("No worker asks for more."),
+    BEGINNING("The partition's new leader is loading the queue."),
+    ALL_DONE("All messages have been processed."),
+    ALL_LEASED(
+            "All deliverable messages are leased to workers, or are waiting behind a leased message with the same key."),
+    NOT_DUE("The remaining messages are not due yet: they are waiting for a retry, or were published with a delay."),
+    KEYS_PARKED("The remaining messages have parked keys. Run 'millrace queue unpark' to resume their delivery."),
+    WORKERS_BUSY("All workers are busy: none is requesting more messages."),
     BEING_DELIVERED("Messages are being delivered.");
 
     private final String sentence;

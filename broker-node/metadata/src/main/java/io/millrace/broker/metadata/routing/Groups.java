@@ -44,7 +44,7 @@ public final class Groups {
             throw Fault.of(
                             ErrorCode.UNKNOWN_GROUP,
                             GroupName.resource(name),
-                            "There is no such group. A group begins with the first claim of its members.")
+                            "The group does not exist. A group is created when a consumer first joins it or claims a partition.")
                     .asException();
         }
         return found;
@@ -63,7 +63,8 @@ public final class Groups {
             throw Fault.of(
                             ErrorCode.GROUP_HAS_MEMBERS,
                             GroupName.resource(name),
-                            "The group has members, among which its coordinator shares the partitions. Join it, stop them, or read under another name.")
+                            "The group has members whose partitions are assigned by its coordinator. Join the group, stop"
+                                    + " its members, or use another group name.")
                     .asException();
         }
         if (found != null) {
@@ -98,8 +99,8 @@ public final class Groups {
             throw Fault.of(
                             ErrorCode.INVALID_GROUP_NAME,
                             GroupName.resource(name),
-                            "Until the upgrade is finalised, a group name has 1 to " + GroupRow.SHORT_NAME_BYTES
-                                    + " bytes, including its namespace. When all brokers run this release, run:"
+                            "Until the upgrade is finalised, a group name must be 1 to " + GroupRow.SHORT_NAME_BYTES
+                                    + " bytes, including its namespace. Once all brokers run this release, run:"
                                     + " millrace cluster finalize")
                     .asException();
         }
