@@ -85,11 +85,13 @@ final class RunningGroups implements Coordinator {
     @Override
     public CompletableFuture<?> load(LeaderTerm term) {
         return CompletableFuture.supplyAsync(() -> groups.withMembers(term.shard()), blocking)
-                .thenAcceptAsync(names -> names.forEach(this::resume), thread::run);
+                .thenComposeAsync(this::resume, thread::run);
     }
 
-    private void resume(QualifiedName name) {
-        var unused = with(name, false, group -> CompletableFuture.completedFuture(true));
+    private CompletableFuture<Void> resume(List<QualifiedName> names) {
+        return CompletableFuture.allOf(names.stream()
+                .map(name -> with(name, false, group -> CompletableFuture.completedFuture(true)))
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     @Override
