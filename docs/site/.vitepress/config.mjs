@@ -27,8 +27,8 @@ export default defineConfig({
     'docs/internals/decisions/README.md': 'docs/internals/decisions/index.md',
     'deploy/demo/README.md': 'deploy/demo/index.md',
   },
-  // Links to sources, which are no pages. Those to pages are checked.
-  ignoreDeadLinks: [(link) => !/\.(md|html)($|#)/.test(link) && /LICENSE|NOTICE|\/(proto|deploy|integration-tests|benchmarks)\//.test(link)],
+  // Links to a local broker and to source files are not pages of the site. All other links are checked.
+  ignoreDeadLinks: [/^https?:\/\/localhost/, (link) => !/\.(md|html)($|#)/.test(link) && /LICENSE|NOTICE|\/(proto|deploy|integration-tests|benchmarks)\//.test(link)],
   cleanUrls: true,
   themeConfig: {
     search: { provider: 'local' },
