@@ -124,7 +124,7 @@ class FullDiskIT {
             error = append(appends, "logs");
         }
         assertThat(error.getCode()).isEqualTo(ErrorCode.STORAGE_FULL);
-        assertThat(error.getMessage()).contains("broker ", " bytes left");
+        assertThat(error.getMessage()).contains("broker ", " bytes free");
         return written;
     }
 

@@ -10,14 +10,14 @@ package io.millrace.storage;
 public record Extent(int file, int position, int length) {
     public Extent {
         if (file < 0 || position < 0 || length < 0) {
-            throw new IllegalArgumentException("not an extent: " + file + ":" + position + "+" + length);
+            throw new IllegalArgumentException("invalid extent: " + file + ":" + position + "+" + length);
         }
     }
 
     /** Returns a part of this extent. */
     public Extent slice(int from, int size) {
         if (from < 0 || size < 0 || from > length - size) {
-            throw new IndexOutOfBoundsException(from + "+" + size + " of " + this);
+            throw new IndexOutOfBoundsException("range " + from + "+" + size + " is outside " + this);
         }
         return new Extent(file, position + from, size);
     }

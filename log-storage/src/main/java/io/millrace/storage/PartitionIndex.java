@@ -55,7 +55,7 @@ public interface PartitionIndex extends AutoCloseable {
      * @throws StorageException IO, FULL
      */
     default AppliedMark checkpoint(Path directory) {
-        throw new UnsupportedOperationException("this index is not copied");
+        throw new UnsupportedOperationException("this index does not support copying");
     }
 
     /** Returns the live payload bytes per segment file, without the files that have none. */

@@ -34,7 +34,7 @@ public final class SecondTry {
             if (e.kind() != Kind.IO) {
                 throw e;
             }
-            LOG.warn("Files do not open; it is tried once more", e);
+            LOG.warn("Failed to open storage files; retrying once", e);
             try {
                 TimeUnit.NANOSECONDS.sleep(pause.toNanos());
             } catch (InterruptedException interrupted) {

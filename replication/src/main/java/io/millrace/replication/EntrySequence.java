@@ -21,8 +21,8 @@ public final class EntrySequence {
     /** Adds an entry, which must be the next one of its term. */
     public synchronized void add(long entryTerm, long seq) {
         if (seq < 0 || seq != next(entryTerm)) {
-            throw new IllegalStateException(
-                    "entry " + seq + " of term " + entryTerm + " after " + last + " of " + term);
+            throw new IllegalStateException("entry " + seq + " of term " + entryTerm
+                    + " is out of order: the previous one was entry " + last + " of term " + term);
         }
         term = entryTerm;
         last = seq;

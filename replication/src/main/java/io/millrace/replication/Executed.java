@@ -29,10 +29,10 @@ public final class Executed {
                     ? new FaultException(fault.fault(), e)
                     : new IllegalStateException(what + " failed", e);
         } catch (TimeoutException e) {
-            throw unknown(shard, what + " was not confirmed in time", e);
+            throw unknown(shard, what + " timed out", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw unknown(shard, "the wait for " + what + " was cut off", e);
+            throw unknown(shard, "interrupted while waiting for " + what, e);
         }
     }
 

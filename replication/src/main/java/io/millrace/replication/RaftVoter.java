@@ -24,7 +24,7 @@ public record RaftVoter(int brokerId, int incarnation, String host, int raftPort
     public static int brokerId(String peerId) {
         int dash = peerId.indexOf('-');
         if (dash < 2 || peerId.charAt(0) != 'b') {
-            throw new IllegalArgumentException("not a peer id of ours: " + peerId);
+            throw new IllegalArgumentException("invalid Raft peer id: " + peerId);
         }
         return Integer.parseInt(peerId, 1, dash, 10);
     }

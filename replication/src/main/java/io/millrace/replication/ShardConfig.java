@@ -34,7 +34,7 @@ public record ShardConfig(
                 || paceNanos < 0
                 || paceBytes < 0
                 || watchers < 1) {
-            throw new IllegalArgumentException("bounds of a shard must be positive");
+            throw new IllegalArgumentException("shard limits must be positive");
         }
     }
 }

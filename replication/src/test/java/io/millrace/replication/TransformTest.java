@@ -87,7 +87,7 @@ class TransformTest {
             get(write(rig, "A", move(epoch, 0, 1)));
             assertThat(position(rig)).isEqualTo(1);
             assertThat(faultOf(write(rig, "A", move(epoch, 0, 1))).code())
-                    .as("handled before")
+                    .as("already processed")
                     .isEqualTo(ErrorCode.INVALID_POSITION);
             get(write(rig, "B", move(epoch, 1, 2)));
             assertThat(rig.values(P1)).containsExactly("A", "B");

@@ -372,7 +372,7 @@ final class BadInputTest {
                     .until(() ->
                             produceError(ProduceFetchTest.batch(topic, 0, "a")).getCode() == ErrorCode.STORAGE_FULL);
             ErrorDetail error = produceError(ProduceFetchTest.batch(topic, 0, "a"));
-            assertThat(error.getMessage()).contains("broker 1").contains("1000000 bytes left");
+            assertThat(error.getMessage()).contains("broker 1").contains("1000000 bytes free");
             assertThat(error.getRetryable()).isTrue();
             assertThat(ProduceFetchTest.fetchOne(broker, topic, 0, 0).getError().getMessage())
                     .as("reads go on")

@@ -229,7 +229,7 @@ final class BrokerRevocationTest {
             assertThat(preVote(id, leaving, first))
                     .failsWithin(Duration.ofSeconds(20))
                     .withThrowableOfType(ExecutionException.class)
-                    .withMessageContaining("the certificate of the caller");
+                    .withMessageContaining("the caller's certificate does not belong to");
             assertThatThrownBy(() -> cluster.start(4))
                     .as("the cluster port says why")
                     .hasMessageContaining("was removed from the cluster");

@@ -102,7 +102,7 @@ final class InspectCommandTest {
         assertThat(run.exitCode()).as(run.text()).isEqualTo(5);
         assertThat(run.text())
                 .contains("0000000000.seg: NEWER FORMAT")
-                .contains("Segment format 9 is newer than 2")
+                .contains("Unsupported segment format 9; the highest supported format is 2")
                 .doesNotContain("DAMAGED");
     }
 

@@ -149,10 +149,11 @@ public final class DeadBytes {
     private static Order decode(byte[] value) {
         if (value.length > 0 && value[0] > VERSION) {
             throw new StorageException(
-                    StorageException.Kind.NEWER_FORMAT, "The order of an erasure has version " + value[0]);
+                    StorageException.Kind.NEWER_FORMAT,
+                    "The erasure request in the index has unsupported version " + value[0]);
         }
         if (value.length != SIZE || value[0] != VERSION) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "not the order of an erasure");
+            throw new StorageException(StorageException.Kind.CORRUPT, "The erasure request in the index is corrupt");
         }
         ByteBuffer in = ByteBuffer.wrap(value, 1, SIZE - 1);
         return new Order(in.getLong(), new LastFiles(in.getInt(), in.getInt()));

@@ -62,7 +62,7 @@ public final class DeadFileCleaner {
      */
     public int clean(long floor, int limit) {
         if (limit < 1) {
-            throw new IllegalArgumentException("limit " + limit);
+            throw new IllegalArgumentException("invalid limit: " + limit);
         }
         // Read before the view is taken, so that the view has all rows of each file that counts as sealed.
         Set<Integer> sealed = log.segments().stream()

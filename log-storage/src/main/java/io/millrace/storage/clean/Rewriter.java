@@ -151,18 +151,18 @@ public final class Rewriter {
             regroupedBytes += isRegrouped ? target.payloadBytes() : 0;
             filesWritten++;
             LOG.info(
-                    "Moved {} extents, {} bytes, out of {} {} files into file {}",
+                    "Moved {} extents ({} bytes) from {} {} segment files to file {}",
                     moves.size(),
                     target.payloadBytes(),
                     sources.size(),
-                    isRegrouped ? "scattered" : "mostly dead",
+                    isRegrouped ? "fragmented" : "mostly obsolete",
                     target.file());
             return true;
         }
     }
 
     private void leaveEmpty(Set<Integer> files) {
-        LOG.warn("Files {} are said to have live bytes, but no extent points to them: they are left alone", files);
+        LOG.warn("Skipping segment files {}: the index counts live bytes in them, but no extent refers to them", files);
         leaveAlone(files);
     }
 
@@ -205,7 +205,7 @@ public final class Rewriter {
                     Extent copy = target.copy(extent.partition(), extent.baseOffset(), buffer.position(0));
                     moves.add(new Move(extent, copy));
                 } else {
-                    LOG.warn("{} is damaged: it stays where it is, and keeps its file", extent);
+                    LOG.warn("Cannot move {} because it is corrupt; its segment file is retained", extent);
                     leaveAlone(Set.of(extent.file()));
                 }
             } catch (StorageException e) {

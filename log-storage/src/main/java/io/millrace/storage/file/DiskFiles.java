@@ -49,7 +49,7 @@ public final class DiskFiles implements FileOps {
             Class<?> options = Class.forName("com.sun.nio.file.ExtendedOpenOption");
             return (OpenOption) options.getField("DIRECT").get(null);
         } catch (ReflectiveOperationException e) {
-            LOG.warn("This Java offers no direct I/O: writes go through the page cache", e);
+            LOG.warn("This JVM does not support direct I/O; writes will use the page cache", e);
             return null;
         }
     }
@@ -90,7 +90,10 @@ public final class DiskFiles implements FileOps {
                     throw e;
                 }
                 if (refusalLogged.compareAndSet(false, true)) {
-                    LOG.warn("No direct I/O on the file system of {} ({}): writes go through the page cache", file, e);
+                    LOG.warn(
+                            "The file system of {} does not support direct I/O ({}); writes will use the page cache",
+                            file,
+                            e);
                 }
             }
         }

@@ -13,9 +13,9 @@ import jdk.jfr.StackTrace;
  * delays the start of the broker.
  */
 @Name("millrace.Force")
-@Label("Force")
+@Label("Fsync")
 @Category("Millrace")
-@Description("Bytes of a shard's log were made durable")
+@Description("An fsync of a shard's log")
 @StackTrace(false)
 final class ForceEvent extends Event {
     @Label("File")

@@ -58,7 +58,7 @@ public record ExtentRow(
                 || batches <= 0
                 || records < 0
                 || appendedMillis < UNKNOWN) {
-            throw new IllegalArgumentException("Not an extent of partition " + Integer.toUnsignedString(partition)
+            throw new IllegalArgumentException("Invalid extent of partition " + Integer.toUnsignedString(partition)
                     + ": offsets " + baseOffset + ".." + lastOffset + " at " + file + ":" + position + "+" + length
                     + "+"
                     + factsLength + ", " + batches + " batches, " + records + " records");
@@ -141,7 +141,7 @@ public record ExtentRow(
     public static ExtentRow of(byte[] key, byte[] value) {
         RowBytes.Reader in = new RowBytes.Reader("extents", value, VERSION);
         if (key.length != KEY_BYTES) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "Extent key of " + key.length + " bytes");
+            throw new StorageException(StorageException.Kind.CORRUPT, "Invalid extent key of " + key.length + " bytes");
         }
         ByteBuffer keyBytes = ByteBuffer.wrap(key);
         int partition = keyBytes.getInt();
@@ -170,7 +170,7 @@ public record ExtentRow(
                     maxTimestamp,
                     appendedMillis);
         } catch (IllegalArgumentException e) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "Extent row that cannot be", e);
+            throw new StorageException(StorageException.Kind.CORRUPT, "Invalid extent row in the index", e);
         }
     }
 

@@ -49,7 +49,7 @@ public final class ExtentRows {
             return false;
         }
         if (copy.length() != seen.liveBytes()) {
-            throw new IllegalArgumentException(copy + " is no copy of " + seen);
+            throw new IllegalArgumentException(copy + " is not a copy of " + seen);
         }
         rows.put(
                 Family.EXTENTS,
@@ -211,7 +211,7 @@ public final class ExtentRows {
 
     private static Dropped drop(Rows rows, int partition, long lowest, int limit, Predicate<ExtentRow> dead) {
         if (limit <= 0) {
-            throw new IllegalArgumentException("limit " + limit);
+            throw new IllegalArgumentException("invalid limit: " + limit);
         }
         List<ExtentRow> dropped = new ArrayList<>();
         boolean[] more = new boolean[1];
@@ -239,7 +239,7 @@ public final class ExtentRows {
     private static ExtentRow floor(Rows rows, ExtentRow lowest, long offset) {
         Row row = rows.floor(Family.EXTENTS, lowest.key(), ExtentRow.key(lowest.partition(), offset));
         if (row == null) {
-            throw new IllegalStateException("No extent from " + lowest + " to offset " + offset);
+            throw new IllegalStateException("No extent between offset " + lowest + " and offset " + offset);
         }
         return ExtentRow.of(row);
     }

@@ -38,8 +38,8 @@ public record FileRow(int file, long liveBytes, long lastRaftIndex, long movedBy
                 || runs < 0
                 || (movedBytes > 0 && runs > 0)
                 || movedBytes > 0 != ShardLog.isMoved(file)) {
-            throw new IllegalArgumentException("File " + file + " with " + liveBytes + " live bytes up to index "
-                    + lastRaftIndex + ", " + movedBytes + " moved there");
+            throw new IllegalArgumentException("Invalid file row: file " + file + " with " + liveBytes
+                    + " live bytes up to index " + lastRaftIndex + ", " + movedBytes + " moved bytes");
         }
     }
 
@@ -89,7 +89,7 @@ public record FileRow(int file, long liveBytes, long lastRaftIndex, long movedBy
     public static FileRow of(byte[] key, byte[] value) {
         RowBytes.Reader in = new RowBytes.Reader("files", value, RUNS_VERSION);
         if (key.length != Integer.BYTES) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "File key of " + key.length + " bytes");
+            throw new StorageException(StorageException.Kind.CORRUPT, "Invalid file key of " + key.length + " bytes");
         }
         long liveBytes = in.count();
         long lastRaftIndex = in.signed();
@@ -104,7 +104,7 @@ public record FileRow(int file, long liveBytes, long lastRaftIndex, long movedBy
             return new FileRow(
                     ByteBuffer.wrap(key).getInt(), liveBytes, lastRaftIndex, movedBytes, runs, (int) lastPartition);
         } catch (IllegalArgumentException e) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "File row that cannot be", e);
+            throw new StorageException(StorageException.Kind.CORRUPT, "Invalid file row in the index", e);
         }
     }
 

@@ -65,7 +65,8 @@ public final class FileRows {
     static void subtract(Rows rows, int file, long bytes) {
         FileRow row = get(rows, file);
         if (row == null || row.liveBytes() < bytes) {
-            throw new IllegalStateException("File " + file + " loses " + bytes + " live bytes, but is " + row);
+            throw new IllegalStateException(
+                    "Cannot subtract " + bytes + " live bytes from file " + file + ", whose row is " + row);
         }
         put(rows, row.withLive(row.liveBytes() - bytes));
     }
@@ -78,7 +79,7 @@ public final class FileRows {
      */
     public static void moved(Rows rows, int file, long movedBytes, long lastRaftIndex) {
         if (get(rows, file) != null) {
-            throw new IllegalStateException("File " + file + " has a row before anything was moved there");
+            throw new IllegalStateException("File " + file + " is new, but already has a row in the index");
         }
         put(rows, new FileRow(file, 0, lastRaftIndex, movedBytes));
     }

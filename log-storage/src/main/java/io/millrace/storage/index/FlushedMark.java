@@ -50,7 +50,8 @@ final class FlushedMark {
         if (applied.raftIndex() < flushed.raftIndex() || applied.term() < flushed.term()) {
             throw new StorageException(
                     Kind.CORRUPT,
-                    "The index " + directory + " was flushed at " + flushed + " and now stands at " + applied);
+                    "The index " + directory + " has lost data: it was flushed at " + flushed + ", but is now at "
+                            + applied);
         }
     }
 
@@ -64,9 +65,9 @@ final class FlushedMark {
                     return MetaRows.mark(bytes);
                 }
             }
-            throw new StorageException(Kind.CORRUPT, "The file " + NAME + " of " + directory + " is damaged");
+            throw new StorageException(Kind.CORRUPT, "The file " + NAME + " of " + directory + " is corrupt");
         } catch (NoSuchFileException e) {
-            throw new StorageException(Kind.CORRUPT, "The index " + directory + " has no file " + NAME, e);
+            throw new StorageException(Kind.CORRUPT, "The index " + directory + " is missing the file " + NAME, e);
         } catch (IOException e) {
             throw StorageException.of("Cannot read the file " + NAME + " of " + directory, e);
         }

@@ -14,8 +14,9 @@ public record IndexConfig(long writeBufferBytes, int maxOpenFiles, int backgroun
 
     public IndexConfig {
         if (writeBufferBytes < 64 << 10 || maxOpenFiles < 16 || backgroundJobs < 1) {
-            throw new IllegalArgumentException("writeBufferBytes " + writeBufferBytes + " (≥ 64 KiB), maxOpenFiles "
-                    + maxOpenFiles + " (≥ 16), backgroundJobs " + backgroundJobs + " (≥ 1)");
+            throw new IllegalArgumentException(
+                    "Invalid index configuration: writeBufferBytes " + writeBufferBytes + " (≥ 64 KiB), maxOpenFiles "
+                            + maxOpenFiles + " (≥ 16), backgroundJobs " + backgroundJobs + " (≥ 1)");
         }
     }
 }

@@ -30,7 +30,7 @@ final class IndexDirectory {
             }
             Path parent = place.getParent();
             if (parent == null) {
-                throw new IllegalArgumentException("An index cannot stand at " + place);
+                throw new IllegalArgumentException("Invalid index directory: " + place);
             }
             Files.createDirectories(parent);
             Path fresh = place.resolveSibling(place.getFileName() + ".new");
@@ -39,7 +39,7 @@ final class IndexDirectory {
             Files.move(fresh, place, StandardCopyOption.ATOMIC_MOVE);
             force(parent);
         } catch (IOException e) {
-            throw StorageException.of("Cannot make the index " + place, e);
+            throw StorageException.of("Cannot create the index " + place, e);
         }
     }
 

@@ -35,12 +35,13 @@ final class MetaRows {
         }
         int version = ByteBuffer.wrap(value).getInt();
         if (version <= 0) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "The index has format version " + version);
+            throw new StorageException(
+                    StorageException.Kind.CORRUPT, "The index has invalid format version " + version);
         }
         if (version > FORMAT) {
             throw new StorageException(
                     StorageException.Kind.NEWER_FORMAT,
-                    "The index has format version " + version + ", known are up to " + FORMAT);
+                    "The index has format version " + version + "; the highest supported version is " + FORMAT);
         }
     }
 
@@ -59,10 +60,14 @@ final class MetaRows {
             return AppliedMark.NONE;
         }
         if (value.length == 0 || value[0] <= 0 || (value[0] == MARK_VERSION && value.length != MARK_BYTES)) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "Applied mark of " + value.length + " bytes");
+            throw new StorageException(
+                    StorageException.Kind.CORRUPT,
+                    "The last applied Raft position in the index has an invalid size of " + value.length + " bytes");
         }
         if (value[0] > MARK_VERSION) {
-            throw new StorageException(StorageException.Kind.NEWER_FORMAT, "The applied mark has version " + value[0]);
+            throw new StorageException(
+                    StorageException.Kind.NEWER_FORMAT,
+                    "The last applied Raft position in the index has unsupported version " + value[0]);
         }
         ByteBuffer in = ByteBuffer.wrap(value, 1, MARK_BYTES - 1);
         return new AppliedMark(in.getLong(), in.getLong(), new LogPosition(in.getInt(), in.getInt()));
@@ -71,14 +76,15 @@ final class MetaRows {
     /** Prevents the layers above from changing the index's own rows. */
     static void checkWritable(Family family, byte[] key) {
         if (family == Family.META && key.length > 0 && key[0] == 0) {
-            throw new IllegalArgumentException("META keys that begin with 0 belong to the index");
+            throw new IllegalArgumentException("META keys that begin with 0 are reserved for the index");
         }
     }
 
     /** Checks that the mark does not decrease. */
     static void checkRising(AppliedMark applied, AppliedMark next) {
         if (next.raftIndex() < applied.raftIndex() || next.term() < applied.term()) {
-            throw new IllegalArgumentException("Applied mark falls from " + applied + " to " + next);
+            throw new IllegalArgumentException(
+                    "The last applied Raft position cannot move backwards from " + applied + " to " + next);
         }
     }
 }

@@ -51,7 +51,7 @@ final class OverlayTransaction implements PartitionIndex.Transaction {
     @Override
     public void deleteRange(Family family, byte[] from, byte[] to) {
         if (family == Family.META) {
-            throw new IllegalArgumentException("rows of " + family + " go one by one");
+            throw new IllegalArgumentException("range deletion is not supported in column family " + family);
         }
         rows().deleteRange(family, from, to);
     }

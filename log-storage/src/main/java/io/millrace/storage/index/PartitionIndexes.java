@@ -70,7 +70,7 @@ public final class PartitionIndexes {
             FlushedMark.write(directory, mark);
             return mark;
         } catch (IOException e) {
-            throw StorageException.of("Copying the index to " + directory, e);
+            throw StorageException.of("Failed to copy the index to " + directory, e);
         }
     }
 
@@ -130,9 +130,9 @@ public final class PartitionIndexes {
             store.database().flush(store.settings().flush(), store.handles());
             FlushedMark.write(directory, AppliedMark.NONE);
         } catch (IOException e) {
-            throw StorageException.of("Cannot make the index " + directory, e);
+            throw StorageException.of("Cannot create the index " + directory, e);
         } catch (RocksDBException e) {
-            throw RocksErrors.of("Cannot make the index " + directory, e);
+            throw RocksErrors.of("Cannot create the index " + directory, e);
         }
     }
 }

@@ -58,7 +58,7 @@ final class RocksPartitionIndex implements PartitionIndex {
     @Override
     public Transaction begin() {
         if (open != null) {
-            throw new IllegalStateException("A transaction is open");
+            throw new IllegalStateException("A transaction is already open");
         }
         checkWritable();
         RocksSource source = store.latest();
@@ -123,9 +123,9 @@ final class RocksPartitionIndex implements PartitionIndex {
                 }
                 FlushedMark.write(directory, covered);
             } catch (RocksDBException e) {
-                throw fail(RocksErrors.of("Flushing the index", e));
+                throw fail(RocksErrors.of("Failed to flush the index", e));
             } catch (IOException e) {
-                throw fail(StorageException.of("Flushing the index", e));
+                throw fail(StorageException.of("Failed to flush the index", e));
             }
             durable = covered;
             commitsDurable = done;
@@ -139,7 +139,7 @@ final class RocksPartitionIndex implements PartitionIndex {
         try (Checkpoint checkpoint = Checkpoint.create(store.database())) {
             checkpoint.createCheckpoint(copy.toString());
         } catch (RocksDBException e) {
-            throw RocksErrors.of("Copying the index", e);
+            throw RocksErrors.of("Failed to copy the index", e);
         } finally {
             store.leave();
         }
@@ -161,7 +161,7 @@ final class RocksPartitionIndex implements PartitionIndex {
 
     private void checkWritable() {
         if (failed.get()) {
-            throw new StorageException(Kind.CLOSED, "The index has failed before");
+            throw new StorageException(Kind.CLOSED, "The index is unusable after an earlier failure");
         }
     }
 
@@ -188,7 +188,7 @@ final class RocksPartitionIndex implements PartitionIndex {
                 store.leave();
             }
         } catch (RocksDBException e) {
-            throw fail(RocksErrors.of("Writing the index", e));
+            throw fail(RocksErrors.of("Failed to write the index", e));
         }
         applied = mark;
         commitsDone = number;
@@ -269,17 +269,17 @@ final class RocksPartitionIndex implements PartitionIndex {
 
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            throw new UnsupportedOperationException("A view is for reading");
+            throw new UnsupportedOperationException("A view is read-only");
         }
 
         @Override
         public void delete(Family family, byte[] key) {
-            throw new UnsupportedOperationException("A view is for reading");
+            throw new UnsupportedOperationException("A view is read-only");
         }
 
         @Override
         public void deleteRange(Family family, byte[] from, byte[] to) {
-            throw new UnsupportedOperationException("A view is for reading");
+            throw new UnsupportedOperationException("A view is read-only");
         }
 
         @Override

@@ -98,7 +98,7 @@ final class RocksStore implements AutoCloseable {
                 names.add(new String(name, StandardCharsets.UTF_8));
             }
         } catch (RocksDBException e) {
-            throw RocksErrors.of("Cannot read the families of the index " + directory, e);
+            throw RocksErrors.of("Cannot read the column families of the index " + directory, e);
         }
         List<ColumnFamilyDescriptor> existing = new ArrayList<>();
         for (ColumnFamilyDescriptor family : settings.families()) {
@@ -107,10 +107,11 @@ final class RocksStore implements AutoCloseable {
             }
         }
         if (existing.isEmpty() || !existing.get(0).equals(settings.families().get(0))) {
-            throw new StorageException(Kind.CORRUPT, "The manifest of the index " + directory + " is damaged");
+            throw new StorageException(Kind.CORRUPT, "The manifest of the index " + directory + " is corrupt");
         }
         if (!names.isEmpty()) {
-            throw new StorageException(Kind.NEWER_FORMAT, "The index " + directory + " has unknown families " + names);
+            throw new StorageException(
+                    Kind.NEWER_FORMAT, "The index " + directory + " has unknown column families " + names);
         }
         return existing;
     }

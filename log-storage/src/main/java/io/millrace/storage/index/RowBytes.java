@@ -59,7 +59,8 @@ final class RowBytes {
             if ((bytes[0] & 0xff) > version) {
                 throw new StorageException(
                         StorageException.Kind.NEWER_FORMAT,
-                        what + " row has version " + (bytes[0] & 0xff) + ", known are up to " + version);
+                        what + " row has version " + (bytes[0] & 0xff) + "; the highest supported version is "
+                                + version);
             }
         }
 
@@ -113,7 +114,7 @@ final class RowBytes {
 
         StorageException corrupt() {
             return new StorageException(
-                    StorageException.Kind.CORRUPT, "Not a row of " + what + ": " + Arrays.toString(bytes));
+                    StorageException.Kind.CORRUPT, "Invalid " + what + " row in the index: " + Arrays.toString(bytes));
         }
     }
 }

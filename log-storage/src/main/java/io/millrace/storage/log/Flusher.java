@@ -115,7 +115,7 @@ final class Flusher {
         if (reason instanceof StorageException known && known.kind() == StorageException.Kind.CLOSED) {
             return known;
         }
-        return health.fail("flush of " + directory, reason);
+        return health.fail("Failed to flush " + directory, reason);
     }
 
     private void write(List<Piece> pieces) {
@@ -128,7 +128,8 @@ final class Flusher {
                     target = make(chunk.file);
                     made = true;
                 } else if (activeFile != chunk.file) {
-                    throw new IllegalStateException("file " + chunk.file + " follows " + activeFile + ", not sealed");
+                    throw new IllegalStateException(
+                            "cannot start file " + chunk.file + " before file " + activeFile + " is sealed");
                 }
                 health.begin(writing);
                 target.write(chunk.view(piece.from(), piece.to()), chunk.base + piece.from());
@@ -150,7 +151,7 @@ final class Flusher {
             }
             tail.flushed(pieces);
         } catch (IOException e) {
-            throw StorageException.of("flush of " + directory, e);
+            throw StorageException.of("Failed to flush " + directory, e);
         } finally {
             for (Piece piece : pieces) {
                 piece.chunk().release();
@@ -171,7 +172,7 @@ final class Flusher {
         active = file;
         activeFile = number;
         writing = "write to " + SegmentName.of(number);
-        forcing = "force of " + SegmentName.of(number);
+        forcing = "fsync of " + SegmentName.of(number);
     }
 
     /** Forces the bytes and the file size, and for a new file also its name. */
@@ -180,7 +181,7 @@ final class Flusher {
         file.force(made);
         health.end();
         if (made) {
-            health.begin("force of " + directory);
+            health.begin("fsync of " + directory);
             fileOps.forceDirectory(directory);
             health.end();
         }
@@ -200,7 +201,7 @@ final class Flusher {
                 } catch (InterruptedException e) {
                     interrupted = true;
                 } catch (ExecutionException | TimeoutException e) {
-                    LOG.warn("The active file of {} could not be closed", directory, e);
+                    LOG.warn("Failed to close the active segment file in {}", directory, e);
                     return;
                 }
             }
@@ -217,7 +218,7 @@ final class Flusher {
                 active.close();
             }
         } catch (IOException e) {
-            LOG.warn("The active file of {} could not be closed", directory, e);
+            LOG.warn("Failed to close the active segment file in {}", directory, e);
         }
     }
 }

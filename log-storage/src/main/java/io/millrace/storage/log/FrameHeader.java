@@ -122,8 +122,8 @@ record FrameHeader(
         if (version > VERSION || kind == null || flags != 0) {
             throw new StorageException(
                     NEWER_FORMAT,
-                    "Frame of format " + version + ", kind " + kindNumber + ", flags " + flags + " is newer than "
-                            + VERSION);
+                    "Unsupported frame with format " + version + ", kind " + kindNumber + ", flags " + flags
+                            + "; the highest supported format is " + VERSION);
         }
         int payloadBytes = source.getInt(at + 24);
         if (payloadBytes < 0 || payloadBytes > LogConfig.MAX_PAYLOAD_BYTES) {

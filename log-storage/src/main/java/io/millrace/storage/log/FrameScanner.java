@@ -78,16 +78,17 @@ final class FrameScanner {
         }
         FrameHeader header = header(position);
         if (header == null) {
-            return new Invalid("no valid frame header of this place");
+            return new Invalid("no valid frame header at this position");
         }
         if (header.end() > size) {
             return new Invalid("the file ends within a payload of " + header.payloadBytes() + " bytes");
         }
         if (crc(position + FrameHeader.BYTES, header.payloadBytes()) != header.payloadCrc()) {
-            return new Invalid("checksum of the payload of term " + header.term() + ", index " + header.raftIndex());
+            return new Invalid(
+                    "checksum mismatch in the payload of term " + header.term() + ", index " + header.raftIndex());
         }
         if (!zeros(position + FrameHeader.BYTES + header.payloadBytes(), header.end())) {
-            return new Invalid("bytes other than zeros behind a payload");
+            return new Invalid("non-zero padding after a payload");
         }
         scannedBytes += header.end() - position;
         SegmentFooter footer = null;

@@ -33,7 +33,8 @@ final class FrameTable {
 
     void checkNext(long raftIndex) {
         if (raftIndex <= lastAppended) {
-            throw new IllegalArgumentException("index " + raftIndex + " is not above " + lastAppended);
+            throw new IllegalArgumentException(
+                    "index " + raftIndex + " must be greater than the last appended index " + lastAppended);
         }
     }
 

@@ -41,7 +41,8 @@ final class Health {
     void check() {
         Throwable cause = failure.get();
         if (cause != null) {
-            throw new StorageException(CLOSED, "The log has failed before: " + cause.getMessage(), cause);
+            throw new StorageException(
+                    CLOSED, "The log is unusable after an earlier failure: " + cause.getMessage(), cause);
         }
         if (closed) {
             throw new StorageException(CLOSED, "The log is closed");
@@ -72,7 +73,8 @@ final class Health {
         operations++;
         Throwable cause = failure.get();
         if (cause != null) {
-            throw new StorageException(CLOSED, "The log has failed before: " + cause.getMessage(), cause);
+            throw new StorageException(
+                    CLOSED, "The log is unusable after an earlier failure: " + cause.getMessage(), cause);
         }
     }
 
@@ -107,7 +109,7 @@ final class Health {
             runningNanos = nowNanos - watchedSinceNanos;
         }
         if (runningNanos > stallLimitNanos) {
-            String what = operation + " has not ended after " + runningNanos / 1_000_000 + " ms";
+            String what = operation + " timed out after " + runningNanos / 1_000_000 + " ms";
             StorageException unused = fail(what, new IOException(what));
         }
         return runningNanos;

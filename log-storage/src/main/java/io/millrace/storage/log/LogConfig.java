@@ -39,13 +39,13 @@ public record LogConfig(
             throw new IllegalArgumentException("chunkBytes must be a multiple of 4 KiB up to 64 MiB: " + chunkBytes);
         }
         if (tailBytes < 2 * chunkBytes) {
-            throw new IllegalArgumentException("tailBytes must hold two chunks: " + tailBytes);
+            throw new IllegalArgumentException("tailBytes must be at least twice chunkBytes: " + tailBytes);
         }
         if (openFiles < 1 || deleteStepBytes < 1) {
             throw new IllegalArgumentException("openFiles and deleteStepBytes must be positive");
         }
         if (stallLimit.isNegative() || stallLimit.isZero() || deletePause.isNegative()) {
-            throw new IllegalArgumentException("not a limit: " + stallLimit + ", " + deletePause);
+            throw new IllegalArgumentException("invalid stallLimit or deletePause: " + stallLimit + ", " + deletePause);
         }
     }
 

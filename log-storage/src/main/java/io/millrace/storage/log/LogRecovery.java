@@ -115,7 +115,7 @@ final class LogRecovery {
         var report = new RecoveryReport(
                 from, end, frames, scannedBytes, cutBytes, cutReason, removedFiles + orphans.size(), deletions.size());
         if (cutReason != null) {
-            LOG.warn("{}: cut the end of a flush that did not return: {}", directory, report);
+            LOG.warn("{}: truncated an incomplete write at the end of the log: {}", directory, report);
         } else if (frames > 0 || removedFiles > 0) {
             LOG.info("{}: {}", directory, report);
         }
@@ -137,7 +137,7 @@ final class LogRecovery {
             } else if (number.isPresent()) {
                 (ShardLog.isMoved(number.getAsInt()) ? moved : sizes).put(number.getAsInt(), size(name));
             } else {
-                LOG.warn("{} holds a file that is not the log's: {}", directory, name);
+                LOG.warn("Ignoring an unexpected file in log directory {}: {}", directory, name);
             }
         }
     }
@@ -161,8 +161,8 @@ final class LogRecovery {
                 LOG.info("{}: renamed {} to {}", directory, found, name);
             } else {
                 LOG.error(
-                        "{} holds both {} and {}. The broker reads the second file and leaves the first one as it is:"
-                                + " an earlier release did not find it, and started a new file",
+                        "{} contains both {} and {}. Using the second file and leaving the first unchanged:"
+                                + " an earlier release did not find the first file and created a new one",
                         directory,
                         found,
                         name);
@@ -175,7 +175,7 @@ final class LogRecovery {
         try (LogFile file = fileOps.open(directory.resolve(name), FileOps.Access.READ)) {
             long bytes = file.size();
             if (bytes > Integer.MAX_VALUE) {
-                throw corrupt(name + " has " + bytes + " bytes, more than a segment can have");
+                throw corrupt(name + " has " + bytes + " bytes, more than the maximum segment size");
             }
             return (int) bytes;
         }
@@ -184,7 +184,7 @@ final class LogRecovery {
     private void checkLive(Set<Integer> liveFiles) {
         for (int file : liveFiles) {
             if (!sizes.containsKey(file) && !moved.containsKey(file)) {
-                throw corrupt(SegmentName.of(file) + " is missing, which holds live frames");
+                throw corrupt(SegmentName.of(file) + " is missing, but contains live data");
             }
         }
         // Their rows were never updated to reference them, or are all deleted. So their bytes are dead, or are stored
@@ -196,25 +196,25 @@ final class LogRecovery {
     private void checkFiles() {
         Integer size = sizes.get(from.file());
         if (size == null && !from.equals(LogPosition.START)) {
-            throw corrupt(SegmentName.of(from.file()) + " is missing, which holds the last applied frame");
+            throw corrupt(SegmentName.of(from.file()) + " is missing, but contains the last applied entry");
         }
         if (size != null && size < from.position()) {
             appliedCutShort = true;
             LOG.error(
-                    "{}: {} has {} bytes, but the last applied frame ends at {}: records that stood behind are lost on"
-                            + " this replica, and reading them answers CORRUPT; new records go to a new file",
+                    "{}: {} has {} bytes, but the last applied frame ends at {}: the missing records are lost on"
+                            + " this replica, and reading them fails with CORRUPT. New records are written to a new file",
                     directory,
                     SegmentName.of(from.file()),
                     size,
                     from.position());
         }
         if (from.position() % FrameHeader.ALIGNMENT != 0) {
-            throw corrupt("no frame ends at " + from);
+            throw corrupt("the last applied position " + from + " is not at a frame boundary");
         }
         int expected = from.file();
         for (int file : sizes.tailMap(from.file(), true).keySet()) {
             if (file != expected) {
-                throw corrupt(SegmentName.of(expected) + " is missing between others");
+                throw corrupt(SegmentName.of(expected) + " is missing from the sequence of segment files");
             }
             expected++;
         }
@@ -300,8 +300,9 @@ final class LogRecovery {
                 left.accept(scanner.size() - position + laterBytes);
                 continue;
             }
-            String reason =
-                    finding instanceof FrameScanner.Invalid invalid ? invalid.reason() : "bytes behind the footer";
+            String reason = finding instanceof FrameScanner.Invalid invalid
+                    ? invalid.reason()
+                    : "unexpected bytes after the footer";
             refuseDamage(scanner, file, position, reason, fileFollows);
             cutReason = reason;
             cutBytes = scanner.size() - position;
@@ -318,8 +319,8 @@ final class LogRecovery {
         int previous = sizes.getOrDefault(file - 1, -1);
         boolean known = appliedCutShort ? file > from.file() + 1 : file > from.file();
         if (known && previous != header.previousBytes()) {
-            throw corrupt(SegmentName.of(file - 1) + " has " + previous + " bytes; it had " + header.previousBytes()
-                    + " when the next file was made");
+            throw corrupt(SegmentName.of(file - 1) + " has " + previous + " bytes, but had " + header.previousBytes()
+                    + " when the next file was created");
         }
     }
 
@@ -337,12 +338,13 @@ final class LogRecovery {
             throws IOException {
         String what = SegmentName.of(file) + " at " + position + ": " + reason;
         if (fileFollows) {
-            throw corrupt(what + "; it was durable, for a later file exists");
+            throw corrupt(what + "; this data had been fsynced, because a later file exists");
         }
         for (int at = scanner.nextHeader(position); at >= 0; at = scanner.nextHeader(at + FrameHeader.ALIGNMENT)) {
             FrameHeader later = scanner.header(at);
             if (later != null && later.flushStart() > position) {
-                throw corrupt(what + "; it was durable, for a later flush began at " + later.flushStart());
+                throw corrupt(
+                        what + "; this data had been fsynced, because a later flush began at " + later.flushStart());
             }
         }
     }

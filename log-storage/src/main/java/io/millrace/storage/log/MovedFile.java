@@ -52,7 +52,7 @@ final class MovedFile implements MovedExtents {
         try {
             target = fileOps.create(directory.resolve(SegmentName.of(file)));
         } catch (IOException e) {
-            throw StorageException.of("creation of " + SegmentName.of(file), e);
+            throw StorageException.of("Failed to create " + SegmentName.of(file), e);
         }
         new SegmentHeader(file, -1).put(buffer, 0);
         buffer.position(SegmentHeader.BYTES);
@@ -76,7 +76,7 @@ final class MovedFile implements MovedExtents {
         }
         long end = (long) position() + FrameHeader.frameBytes(run.position()) + FrameHeader.frameBytes(length);
         if (end + 2L * FileOps.ALIGNMENT > Integer.MAX_VALUE) {
-            throw new IllegalArgumentException("file " + file + " is too large for " + length + " bytes more");
+            throw new IllegalArgumentException("file " + file + " has no room for another " + length + " bytes");
         }
         Extent place = new Extent(file, position() + FrameHeader.BYTES + run.position(), length);
         if (length > run.remaining()) {
@@ -128,7 +128,7 @@ final class MovedFile implements MovedExtents {
             fileOps.forceDirectory(directory);
             target.close();
         } catch (IOException e) {
-            throw StorageException.of("force of " + SegmentName.of(file), e);
+            throw StorageException.of("Failed to fsync " + SegmentName.of(file), e);
         }
         files.movedTo(file, written);
         sealed = true;
@@ -192,7 +192,7 @@ final class MovedFile implements MovedExtents {
             try {
                 write();
             } catch (IOException e) {
-                throw StorageException.of("write to " + SegmentName.of(file), e);
+                throw StorageException.of("Failed to write to " + SegmentName.of(file), e);
             }
         }
     }

@@ -160,7 +160,7 @@ final class SegmentFiles implements AutoCloseable {
         try {
             count = used.file.read(target, position);
         } catch (IOException e) {
-            throw StorageException.of("read " + SegmentName.of(file) + " at " + position, e);
+            throw StorageException.of("Failed to read " + SegmentName.of(file) + " at " + position, e);
         } finally {
             release(used);
         }
@@ -171,7 +171,9 @@ final class SegmentFiles implements AutoCloseable {
                 }
             }
             throw new StorageException(
-                    CORRUPT, SegmentName.of(file) + " ends before " + (position + wanted) + " in " + directory);
+                    CORRUPT,
+                    SegmentName.of(file) + " is truncated: it ends before position " + (position + wanted) + " in "
+                            + directory);
         }
     }
 
@@ -190,7 +192,7 @@ final class SegmentFiles implements AutoCloseable {
                 try {
                     found = new OpenFile(fileOps.open(directory.resolve(SegmentName.of(file)), FileOps.Access.READ));
                 } catch (IOException e) {
-                    throw StorageException.of("open " + SegmentName.of(file), e);
+                    throw StorageException.of("Failed to open " + SegmentName.of(file), e);
                 }
                 open.put(file, found);
                 if (open.size() > openFiles) {
@@ -218,12 +220,12 @@ final class SegmentFiles implements AutoCloseable {
         try {
             file.file.close();
         } catch (IOException e) {
-            LOG.warn("A file opened for reading could not be closed", e);
+            LOG.warn("Failed to close a segment file after reading", e);
         }
     }
 
     private StorageException gone(int file) {
-        return new StorageException(GONE, SegmentName.of(file) + " is gone from " + directory);
+        return new StorageException(GONE, SegmentName.of(file) + " no longer exists in " + directory);
     }
 
     @Override

@@ -69,7 +69,7 @@ record SegmentHeader(int file, int previousBytes) {
         if (version > MOVED_VERSION) {
             throw new StorageException(
                     NEWER_FORMAT,
-                    "Segment format " + version + " is newer than " + MOVED_VERSION + ", the newest known");
+                    "Unsupported segment format " + version + "; the highest supported format is " + MOVED_VERSION);
         }
         return new SegmentHeader(source.getInt(at + 12), source.getInt(at + 16));
     }

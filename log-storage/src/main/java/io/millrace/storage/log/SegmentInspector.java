@@ -58,12 +58,12 @@ public record SegmentInspector(FileOps fileOps) {
     public boolean inspect(Path file, Consumer<Place> visitor) {
         OptionalInt number = SegmentName.parse(file.getFileName().toString());
         if (number.isEmpty()) {
-            throw new IllegalArgumentException(file + " has not the name of a segment file");
+            throw new IllegalArgumentException(file + " is not a valid segment file name");
         }
         try (LogFile opened = fileOps.open(file, FileOps.Access.READ)) {
             return inspect(new FrameScanner(opened, number.getAsInt(), FrameScanner.window()), visitor);
         } catch (IOException e) {
-            throw StorageException.of("inspection of " + file, e);
+            throw StorageException.of("Failed to inspect " + file, e);
         }
     }
 
@@ -97,7 +97,7 @@ public record SegmentInspector(FileOps fileOps) {
         }
         String detail = ShardLog.isMoved(header.file())
                 ? "moved extents"
-                : header.previousBytes() < 0 ? "first file" : "file before: " + header.previousBytes() + " bytes";
+                : header.previousBytes() < 0 ? "first file" : "previous file: " + header.previousBytes() + " bytes";
         String format = "format " + SegmentHeader.version(header.file()) + ", ";
         visitor.accept(new Place(Verdict.FILE_HEADER, 0, bytes, 0, 0, 0, format + detail));
         return true;
@@ -126,7 +126,7 @@ public record SegmentInspector(FileOps fileOps) {
                     header.payloadBytes(),
                     detail);
         }
-        String reason = finding instanceof FrameScanner.Invalid invalid ? invalid.reason() : "the file ends";
+        String reason = finding instanceof FrameScanner.Invalid invalid ? invalid.reason() : "unexpected end of file";
         int next = scanner.nextHeader(position + FrameHeader.ALIGNMENT);
         long end = next < 0 ? scanner.size() : next;
         return new Place(Verdict.INVALID, position, end - position, 0, 0, 0, reason);

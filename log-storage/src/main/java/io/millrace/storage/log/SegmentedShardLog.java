@@ -91,7 +91,7 @@ public final class SegmentedShardLog implements ShardLog {
             throw e; // rejected before the tail was changed
         } catch (RuntimeException | Error e) {
             // The tail may have part of a frame, which the next flush must not write to disk.
-            throw health.fail("append of index " + raftIndex, e);
+            throw health.fail("Failed to append entry " + raftIndex, e);
         }
         synchronized (tableLock) {
             table.append(frame);
@@ -141,7 +141,8 @@ public final class SegmentedShardLog implements ShardLog {
         LogPosition filled = tail.filled();
         int last = sought.position() + length;
         if (sought.file() > filled.file() || (sought.file() == filled.file() && last > filled.position())) {
-            throw new StorageException(CORRUPT, extent + " lies behind the end of " + directory + ", " + filled);
+            throw new StorageException(
+                    CORRUPT, extent + " is beyond the end of the log " + directory + " at " + filled);
         }
         files.checkThere(sought.file());
         int limit = target.limit();
@@ -209,12 +210,12 @@ public final class SegmentedShardLog implements ShardLog {
         }
         synchronized (tableLock) {
             if (table.holdsFrameOf(file)) {
-                throw new IllegalArgumentException("file " + file + " holds a frame that is not applied");
+                throw new IllegalArgumentException("file " + file + " contains an entry that is not yet applied");
             }
             table.dropFile(file);
         }
         if (!files.remove(file)) {
-            throw new StorageException(GONE, "file " + file + " is gone from " + directory);
+            throw new StorageException(GONE, "file " + file + " no longer exists in " + directory);
         }
         deleter.segment(file);
     }
@@ -224,7 +225,7 @@ public final class SegmentedShardLog implements ShardLog {
         health.check();
         int file = lastMoved.updateAndGet(last -> Math.max(last, above) + 1);
         if (file < FIRST_MOVED_FILE) {
-            throw new IllegalStateException("no number is left for a file of moved extents");
+            throw new IllegalStateException("the log has run out of file numbers for moved extents");
         }
         return new MovedFile(directory, fileOps, files, deleter, file);
     }
@@ -254,9 +255,9 @@ public final class SegmentedShardLog implements ShardLog {
         try {
             fileOps.link(directory.resolve(name), target.resolve(name));
         } catch (NoSuchFileException e) {
-            throw new StorageException(GONE, name + " is gone from " + directory, e);
+            throw new StorageException(GONE, name + " no longer exists in " + directory, e);
         } catch (IOException e) {
-            throw StorageException.of("link to " + name + " in " + target, e);
+            throw StorageException.of("Failed to create a hard link to " + name + " in " + target, e);
         }
         return name;
     }
@@ -272,7 +273,7 @@ public final class SegmentedShardLog implements ShardLog {
         try {
             return fileOps.usableBytes(directory);
         } catch (IOException e) {
-            throw StorageException.of("usable bytes of " + directory, e);
+            throw StorageException.of("Failed to determine the free disk space of " + directory, e);
         }
     }
 

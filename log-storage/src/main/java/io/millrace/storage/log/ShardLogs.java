@@ -56,7 +56,7 @@ public final class ShardLogs {
             Health health = new Health(failStop, config.stallLimit().toNanos());
             return new SegmentedShardLog(directory, config, fileOps, health, recovered);
         } catch (IOException e) {
-            throw StorageException.of("recovery of " + directory, e);
+            throw StorageException.of("Failed to recover " + directory, e);
         }
     }
 }

@@ -65,7 +65,7 @@ final class SlowDelete {
                 fileOps.forceDirectory(directory);
                 add(to);
             } catch (IOException e) {
-                LOG.warn("{} could not be deleted: {}", from, e.toString());
+                LOG.warn("Failed to delete {}: {}", from, e.toString());
             }
         });
     }
@@ -85,7 +85,9 @@ final class SlowDelete {
         try {
             thread.execute(work);
         } catch (RejectedExecutionException e) {
-            LOG.debug("Closed before a deletion began; it is made after the next start", e);
+            LOG.debug(
+                    "The log was closed before a file deletion began; the file will be deleted after the next start",
+                    e);
         }
     }
 
@@ -111,13 +113,13 @@ final class SlowDelete {
                 left.decrementAndGet();
             }
         } catch (IOException e) {
-            LOG.warn("{} could not be deleted: {}", file, e.toString());
+            LOG.warn("Failed to delete {}: {}", file, e.toString());
             waiting.removeFirst();
         }
         try {
             var unused = thread.schedule(this::step, pauseNanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("Closed in the middle of a deletion; it is finished after the next start", e);
+            LOG.debug("The log was closed during a file deletion; the deletion will resume after the next start", e);
         }
     }
 
@@ -141,7 +143,7 @@ final class SlowDelete {
             while (true) {
                 try {
                     if (!thread.awaitTermination(limitNanos, TimeUnit.NANOSECONDS)) {
-                        LOG.warn("A step of a deletion in {} does not end", directory);
+                        LOG.warn("Timed out waiting for a file deletion in {}", directory);
                     }
                     return;
                 } catch (InterruptedException e) {

@@ -107,7 +107,7 @@ final class Tail {
             bytes += part.remaining();
         }
         if (bytes > LogConfig.MAX_PAYLOAD_BYTES) {
-            throw new IllegalArgumentException("payload of " + bytes + " bytes is larger than a frame may be");
+            throw new IllegalArgumentException("payload of " + bytes + " bytes exceeds the maximum frame size");
         }
         int length = (int) bytes;
         synchronized (lock) {
@@ -155,7 +155,7 @@ final class Tail {
             for (Chunk chunk : chunks) {
                 if (chunk.handed < chunk.filled) {
                     if (!chunk.retain()) {
-                        throw new IllegalStateException("a chunk has gone before it was flushed");
+                        throw new IllegalStateException("a buffer was released before it was flushed");
                     }
                     pieces.add(new Piece(chunk, chunk.handed, chunk.filled, chunk.endsFile));
                     chunk.handed = chunk.filled;

@@ -107,7 +107,7 @@ class SegmentFormatTest {
                 .isFalse();
         assertThat(seen).singleElement().satisfies(place -> {
             assertThat(place.verdict()).isEqualTo(SegmentInspector.Verdict.NEWER_FORMAT);
-            assertThat(place.detail()).contains("format 3", "newer than 2");
+            assertThat(place.detail()).contains("format 3", "highest supported format is 2");
         });
         assertThatThrownBy(() ->
                         ShardLogs.open(directory, CONFIG, DiskFiles.direct(), (what, cause) -> {}, LogPosition.START))

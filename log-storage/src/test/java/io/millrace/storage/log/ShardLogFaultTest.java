@@ -207,7 +207,7 @@ class ShardLogFaultTest {
                 .failsWithin(Duration.ofSeconds(10))
                 .withThrowableThat()
                 .havingRootCause()
-                .withMessageContaining("force");
+                .withMessageContaining("fsync");
         assertThat(failStops).hasSize(1);
         assertClosed(log::flush);
         log.close();

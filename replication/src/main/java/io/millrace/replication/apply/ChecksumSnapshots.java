@@ -44,9 +44,11 @@ public final class ChecksumSnapshots {
             }
         }
         if (forgotten != null) {
-            forgotten.completeExceptionally(
-                    Fault.of(ErrorCode.OVERLOADED, "", "Too many compare the replicas of the shard at once. Try again.")
-                            .asException());
+            forgotten.completeExceptionally(Fault.of(
+                            ErrorCode.OVERLOADED,
+                            "",
+                            "Too many replica verifications are running on this shard. Retry later.")
+                    .asException());
         }
         return found;
     }

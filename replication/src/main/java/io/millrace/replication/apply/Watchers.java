@@ -33,7 +33,7 @@ public final class Watchers {
             throw Fault.of(
                             ErrorCode.OVERLOADED,
                             resource,
-                            "too many watch the shard's partitions",
+                            "too many consumers are waiting for records from this shard",
                             new Fault.LimitHit("shard.watchers", limit, limit + 1L))
                     .asException();
         }
@@ -77,7 +77,7 @@ public final class Watchers {
             try {
                 onAdvance.run();
             } catch (RuntimeException e) {
-                log.error("a watcher of {} failed", id, e);
+                log.error("Failed to notify a watcher of partition {}", id, e);
             }
         }
 

@@ -60,7 +60,7 @@ final class AnsweredCalls extends ChannelInboundHandlerAdapter {
         try {
             return handler.handle(broker -> wire.isFrom(channel, broker), kind, CallFrame.body(frame));
         } catch (RuntimeException e) {
-            log.warn("a call of a peer failed", e);
+            log.warn("Failed to handle a request from another broker", e);
             return CompletableFuture.failedFuture(e);
         }
     }
@@ -73,7 +73,7 @@ final class AnsweredCalls extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        log.debug("the connection of a peer broke", cause);
+        log.debug("Lost the connection from another broker", cause);
         context.close();
     }
 }

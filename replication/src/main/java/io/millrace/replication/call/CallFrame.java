@@ -40,7 +40,7 @@ final class CallFrame {
 
     static ByteBuf encode(ByteBufAllocator allocator, int kind, long id, byte[] body) {
         if (body.length > MAX_BYTES - HEAD_BYTES) {
-            throw new IllegalArgumentException("a call of " + body.length + " bytes");
+            throw new IllegalArgumentException("a request of " + body.length + " bytes exceeds the maximum size");
         }
         return allocator
                 .buffer(4 + HEAD_BYTES + body.length)

@@ -60,7 +60,7 @@ final class CallLink {
         CompletableFuture<OpenCalls> attempt;
         synchronized (this) {
             if (isClosed) {
-                throw new IOException("closed here");
+                throw new IOException("the connection was closed by this broker");
             }
             attempt = connecting == null ? ours : connecting;
             connecting = attempt;
@@ -76,7 +76,7 @@ final class CallLink {
         } catch (ExecutionException e) {
             throw new IOException("cannot connect to " + this + ": " + e.getMessage(), e);
         } catch (TimeoutException e) {
-            throw new IOException("cannot connect to " + this + " in time", e);
+            throw new IOException("timed out connecting to " + this, e);
         }
     }
 

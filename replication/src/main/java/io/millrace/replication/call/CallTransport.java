@@ -87,7 +87,7 @@ public final class CallTransport implements AutoCloseable {
         if (!binding.isSuccess()) {
             stop(loop);
             throw new IOException(
-                    "cannot listen for peers on " + host + ":" + port + ": "
+                    "cannot listen for inter-broker connections on " + host + ":" + port + ": "
                             + binding.cause().getMessage(),
                     binding.cause());
         }

@@ -45,7 +45,7 @@ final class OpenCalls extends ChannelInboundHandlerAdapter {
         channel.writeAndFlush(CallFrame.encode(channel.alloc(), kind, id, request))
                 .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
         if (ended) {
-            failAll(); // the connection ended after the caller's check and before this call
+            failAll(); // the connection was closed after the caller's check and before this call
         }
         return answer.whenComplete((done, failure) -> waiting.remove(id));
     }
@@ -88,6 +88,6 @@ final class OpenCalls extends ChannelInboundHandlerAdapter {
     }
 
     private void failAll() {
-        waiting.values().forEach(call -> call.completeExceptionally(new IOException("the connection ended")));
+        waiting.values().forEach(call -> call.completeExceptionally(new IOException("the connection was closed")));
     }
 }

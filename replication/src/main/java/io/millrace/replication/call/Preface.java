@@ -44,12 +44,13 @@ final class Preface extends ByteToMessageDecoder {
         }
         boolean isOtherVersion = preface >>> 8 == CallFrame.PREFACE >>> 8;
         log.warn(
-                "{} is refused: {}",
+                "Rejected the connection from {}: {}",
                 context.channel().remoteAddress(),
                 isOtherVersion
-                        ? "it speaks version " + (preface & 0xFF) + " of the protocol between brokers, this one "
+                        ? "it uses version " + (preface & 0xFF)
+                                + " of the inter-broker protocol, but this broker uses version "
                                 + (CallFrame.PREFACE & 0xFF)
-                        : "this port is for brokers of the cluster");
+                        : "this port is for inter-broker traffic only");
         in.skipBytes(in.readableBytes());
         context.close();
     }

@@ -52,7 +52,7 @@ final class Pulse extends ChannelDuplexHandler {
         silentBeats = isHeard ? 0 : silentBeats + 1;
         if (silentBeats >= (isCaller ? CALLED_BEATS : CALLER_BEATS)) {
             log.info(
-                    "closes the connection with {}: nothing heard for {} ms",
+                    "Closing the connection to {}: no data received for {} ms",
                     context.channel().remoteAddress(),
                     silentBeats * BEAT_MILLIS);
             context.close();

@@ -79,7 +79,7 @@ public final class CheckpointDownload {
     public boolean run(CheckpointSource source) throws IOException {
         CheckpointManifest manifest = source.manifest();
         if (manifest.shard() != shard) {
-            throw new IOException("asked for shard/" + shard + ", got a " + manifest);
+            throw new IOException("requested a checkpoint of shard/" + shard + ", but received a " + manifest);
         }
         if (local(() -> manifest.equals(incoming.complete()))) {
             return true;
@@ -91,11 +91,11 @@ public final class CheckpointDownload {
         checkSpace(manifest, here);
         totalBytes = manifest.bytes();
         doneBytes = 0;
-        LOG.info("Copying a {}; files here already: {}", manifest, here.size());
+        LOG.info("Downloading {}; {} files are already present", manifest, here.size());
         for (CheckpointFile file : manifest.files()) {
             int[] checksums = source.checksums(file);
             if (checksums.length != file.chunks()) {
-                throw new IOException(file + " has " + checksums.length + " checksums");
+                throw new IOException("unexpected number of checksums for " + file + ": " + checksums.length);
             }
             if (!copy(source, file, checksums, here.contains(file.name()))) {
                 return false;
@@ -105,7 +105,7 @@ public final class CheckpointDownload {
             incoming.finish(manifest);
             return true;
         });
-        LOG.info("Copied a {}, {} bytes of them read now", manifest, readBytes);
+        LOG.info("Downloaded {}; {} bytes were transferred in this attempt", manifest, readBytes);
         return true;
     }
 
@@ -123,7 +123,7 @@ public final class CheckpointDownload {
         });
         if (missing > 0) {
             throw new StorageException(
-                    Kind.FULL, directory + ": " + missing + " bytes more are needed, for a " + manifest);
+                    Kind.FULL, directory + ": " + missing + " more bytes of disk space are needed for the " + manifest);
         }
     }
 
@@ -151,8 +151,8 @@ public final class CheckpointDownload {
             ByteBuffer bytes = room.duplicate();
             source.read(file, CheckpointFile.chunkStart(chunk), bytes);
             if (bytes.hasRemaining()) {
-                throw new IOException(
-                        "chunk " + chunk + " of " + file + " came without its last " + bytes.remaining() + " bytes");
+                throw new IOException("chunk " + chunk + " of " + file + " is incomplete: the last " + bytes.remaining()
+                        + " bytes are missing");
             }
             if (ManifestCodec.crc(room) == checksum) {
                 countRead(room.remaining());
@@ -160,9 +160,9 @@ public final class CheckpointDownload {
             }
             countDamaged();
             if (attempt == ATTEMPTS) {
-                throw new IOException("chunk " + chunk + " of " + file + " does not come with its checksum");
+                throw new IOException("chunk " + chunk + " of " + file + " does not match its checksum");
             }
-            LOG.warn("Chunk {} of {} came damaged; reading it again", chunk, file);
+            LOG.warn("Checksum mismatch in chunk {} of {}; downloading it again", chunk, file);
         }
     }
 
@@ -175,7 +175,7 @@ public final class CheckpointDownload {
             CheckpointManifest begun = incoming.manifest();
             return begun == null ? null : begun.source();
         } catch (IOException e) {
-            throw StorageException.of("reading " + directory, e);
+            throw StorageException.of("Failed to read " + directory, e);
         }
     }
 
@@ -230,7 +230,7 @@ public final class CheckpointDownload {
         try {
             return operation.run();
         } catch (IOException e) {
-            throw StorageException.of("copying a checkpoint to " + directory, e);
+            throw StorageException.of("Failed to copy a checkpoint to " + directory, e);
         }
     }
 }

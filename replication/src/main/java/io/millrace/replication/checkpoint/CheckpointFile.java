@@ -19,7 +19,7 @@ public record CheckpointFile(String name, long bytes) {
 
     public CheckpointFile {
         if (!NAME.matcher(name).matches() || bytes < 0 || bytes > (long) CHUNK_BYTES * Integer.MAX_VALUE) {
-            throw new IllegalArgumentException("no file of a checkpoint: " + name + ", " + bytes + " bytes");
+            throw new IllegalArgumentException("invalid checkpoint file: " + name + ", " + bytes + " bytes");
         }
     }
 

@@ -43,7 +43,7 @@ public record CheckpointInstall(ReplicaPaths paths, RaftFiles raft, FileOps file
         try {
             return new IncomingDirectory(paths.incoming(), fileOps).complete();
         } catch (IOException e) {
-            throw StorageException.of("reading " + paths.incoming(), e);
+            throw StorageException.of("Failed to read " + paths.incoming(), e);
         }
     }
 
@@ -60,18 +60,19 @@ public record CheckpointInstall(ReplicaPaths paths, RaftFiles raft, FileOps file
     public boolean install(long applied) {
         CheckpointManifest manifest = ready();
         if (manifest == null) {
-            throw new IllegalStateException("no whole checkpoint in " + paths.incoming());
+            throw new IllegalStateException("no complete checkpoint in " + paths.incoming());
         }
         try {
             if (fileOps.isDirectory(paths.installing())) {
-                throw new IllegalStateException(paths.installing() + " is not finished");
+                throw new IllegalStateException(
+                        "a previous checkpoint installation is incomplete: " + paths.installing());
             }
             if (!isAhead(manifest.mark(), applied)) {
                 return false;
             }
             fileOps.rename(paths.incoming(), paths.installing());
         } catch (IOException e) {
-            throw StorageException.of("installing a " + manifest, e);
+            throw StorageException.of("Failed to install the " + manifest, e);
         }
         finish();
         return true;
@@ -106,12 +107,12 @@ public record CheckpointInstall(ReplicaPaths paths, RaftFiles raft, FileOps file
             }
             CheckpointManifest manifest = new IncomingDirectory(paths.installing(), fileOps).complete();
             if (manifest == null) {
-                throw new StorageException(Kind.CORRUPT, paths.installing() + " is damaged");
+                throw new StorageException(Kind.CORRUPT, paths.installing() + " is corrupt");
             }
             finish(manifest);
             return true;
         } catch (IOException e) {
-            throw StorageException.of("installing " + paths.installing(), e);
+            throw StorageException.of("Failed to install " + paths.installing(), e);
         }
     }
 
@@ -127,7 +128,7 @@ public record CheckpointInstall(ReplicaPaths paths, RaftFiles raft, FileOps file
     }
 
     private void finish(CheckpointManifest manifest) throws IOException {
-        LOG.info("Installing a {}", manifest);
+        LOG.info("Installing {}", manifest);
         // After an error that followed the first renaming, this renaming is not durable yet.
         fileOps.forceDirectory(paths.directory());
         // The name is the same on each attempt, so that this attempt forces earlier moves that were not forced. Marks
@@ -166,7 +167,7 @@ public record CheckpointInstall(ReplicaPaths paths, RaftFiles raft, FileOps file
         try {
             return SlowRemoval.remove(fileOps, paths.replaced(), pace);
         } catch (IOException e) {
-            throw StorageException.of("deleting " + paths.replaced(), e);
+            throw StorageException.of("Failed to delete " + paths.replaced(), e);
         }
     }
 }

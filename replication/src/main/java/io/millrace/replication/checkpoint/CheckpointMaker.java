@@ -48,7 +48,7 @@ public record CheckpointMaker(int shard, String source, ShardLog log, PartitionI
      */
     public CheckpointManifest make(Path directory, long floor) {
         if (log.damaged()) {
-            throw corrupt("records of its log are lost");
+            throw corrupt("records are missing from its log");
         }
         ReplicaPaths paths = new ReplicaPaths(directory);
         try {
@@ -59,7 +59,7 @@ public record CheckpointMaker(int shard, String source, ShardLog log, PartitionI
             files.addAll(linkSegments(paths, mark, floor));
             return new CheckpointManifest(shard, source, mark, files);
         } catch (IOException e) {
-            throw StorageException.of("checkpoint in " + directory, e);
+            throw StorageException.of("Failed to create a checkpoint in " + directory, e);
         }
     }
 
@@ -95,19 +95,20 @@ public record CheckpointMaker(int shard, String source, ShardLog log, PartitionI
             }
             long bytes = isLast ? mark.logEnd().position() : segment.bytes();
             if (segment.bytes() < bytes) {
-                throw corrupt("file " + file + " has " + segment.bytes() + " bytes, and frames up to " + bytes);
+                throw corrupt("segment file " + file + " has " + segment.bytes()
+                        + " bytes, but the index refers to data up to position " + bytes);
             }
             files.add(new CheckpointFile(CheckpointFile.LOG + "/" + log.link(file, paths.log()), bytes));
         }
         // A file without live bytes may already be deleted while its row still exists.
         needed.values().removeIf(row -> row.liveBytes() == 0);
         if (!needed.isEmpty()) {
-            throw corrupt("files " + needed.keySet() + " are gone, with live records in them");
+            throw corrupt("segment files " + needed.keySet() + " contain live records but are missing");
         }
         return files;
     }
 
     private StorageException corrupt(String what) {
-        return new StorageException(Kind.CORRUPT, "shard/" + shard + " gives no checkpoint: " + what);
+        return new StorageException(Kind.CORRUPT, "cannot create a checkpoint of shard/" + shard + ": " + what);
     }
 }

@@ -30,8 +30,8 @@ public record CheckpointManifest(int shard, String source, AppliedMark mark, Lis
                 || mark.raftIndex() < 0
                 || files.size() > MAX_FILES
                 || names.size() < files.size()) {
-            throw new IllegalArgumentException("no checkpoint: shard " + shard + " of " + source + " at " + mark
-                    + " with " + files.size() + " files");
+            throw new IllegalArgumentException("invalid checkpoint manifest: shard " + shard + " of " + source + " at "
+                    + mark + " with " + files.size() + " files");
         }
     }
 

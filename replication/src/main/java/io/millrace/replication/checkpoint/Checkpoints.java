@@ -89,7 +89,10 @@ public final class Checkpoints {
     public Lease open() {
         synchronized (making) {
             if (count() >= most) {
-                throw Fault.of(ErrorCode.OVERLOADED, directory.toString(), most + " checkpoints are being copied")
+                throw Fault.of(
+                                ErrorCode.OVERLOADED,
+                                directory.toString(),
+                                "the maximum of " + most + " concurrent checkpoint transfers has been reached")
                         .asException();
             }
             UUID id = new UUID(random.nextLong(), random.nextLong());
@@ -103,10 +106,10 @@ public final class Checkpoints {
                 synchronized (lock) {
                     open.put(id, checkpoint);
                 }
-                LOG.info("{} is open as {}", checkpoint.manifest, id);
+                LOG.info("Opened {} for transfer with id {}", checkpoint.manifest, id);
                 return new Lease(id, checkpoint.manifest);
             } catch (IOException e) {
-                throw StorageException.of("checkpoint " + made, e);
+                throw StorageException.of("Failed to create checkpoint " + made, e);
             } finally {
                 beingMade(null);
                 retain();
@@ -142,7 +145,7 @@ public final class Checkpoints {
         try {
             return fileOps.list(directory).isEmpty();
         } catch (IOException e) {
-            throw StorageException.of("list of " + directory, e);
+            throw StorageException.of("Failed to list " + directory, e);
         }
     }
 
@@ -192,7 +195,7 @@ public final class Checkpoints {
         synchronized (lock) {
             OpenCheckpoint found = open.get(id);
             if (found == null) {
-                throw new StorageException(Kind.GONE, "checkpoint " + id + " is over");
+                throw new StorageException(Kind.GONE, "checkpoint " + id + " has expired or was released");
             }
             found.deadlineNanos = nanoTime.getAsLong() + leaseNanos;
             return found;
@@ -207,7 +210,7 @@ public final class Checkpoints {
                     return;
                 }
             }
-            LOG.info("checkpoint {} is released", id);
+            LOG.info("Released checkpoint {}", id);
             retain();
         }
     }
@@ -225,7 +228,7 @@ public final class Checkpoints {
                 while (each.hasNext()) {
                     Map.Entry<UUID, OpenCheckpoint> one = each.next();
                     if (now - one.getValue().deadlineNanos > 0) {
-                        LOG.warn("checkpoint {} was not used any more: its lease is over", one.getKey());
+                        LOG.warn("Releasing checkpoint {}: it was idle and its lease has expired", one.getKey());
                         each.remove();
                     }
                 }
@@ -239,7 +242,7 @@ public final class Checkpoints {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("What is over of {} could not be deleted; tried again", directory, e);
+            LOG.warn("Failed to delete expired checkpoints in {}; will retry", directory, e);
         }
     }
 }

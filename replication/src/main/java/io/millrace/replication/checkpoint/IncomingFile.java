@@ -31,7 +31,7 @@ final class IncomingFile implements AutoCloseable {
             LogFile opened = isHere ? fileOps.open(path, FileOps.Access.WRITE) : fileOps.create(path);
             return new IncomingFile(path, file, opened, opened.size(), buffer);
         } catch (IOException e) {
-            throw StorageException.of("opening " + path, e);
+            throw StorageException.of("Failed to open " + path, e);
         }
     }
 
@@ -47,7 +47,7 @@ final class IncomingFile implements AutoCloseable {
             int count = opened.read(buffer, start);
             return count >= length && ManifestCodec.crc(buffer.position(0).limit(length)) == checksum;
         } catch (IOException e) {
-            throw StorageException.of("reading " + path, e);
+            throw StorageException.of("Failed to read " + path, e);
         }
     }
 
@@ -67,7 +67,7 @@ final class IncomingFile implements AutoCloseable {
         try {
             opened.write(buffer.limit(whole), CheckpointFile.chunkStart(chunk));
         } catch (IOException e) {
-            throw StorageException.of("writing " + path, e);
+            throw StorageException.of("Failed to write " + path, e);
         }
     }
 
@@ -79,7 +79,7 @@ final class IncomingFile implements AutoCloseable {
             }
             opened.force(true);
         } catch (IOException e) {
-            throw StorageException.of("forcing " + path, e);
+            throw StorageException.of("Failed to fsync " + path, e);
         }
     }
 
@@ -88,7 +88,7 @@ final class IncomingFile implements AutoCloseable {
         try {
             opened.close();
         } catch (IOException e) {
-            throw StorageException.of("closing " + path, e);
+            throw StorageException.of("Failed to close " + path, e);
         }
     }
 }

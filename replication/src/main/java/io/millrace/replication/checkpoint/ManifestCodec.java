@@ -68,16 +68,17 @@ public final class ManifestCodec {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         try {
             if (in.getLong() != MAGIC) {
-                throw corrupt("no manifest of a checkpoint", null);
+                throw corrupt("not a checkpoint manifest", null);
             }
             int version = in.getInt();
             ByteBuffer covered = in.duplicate().rewind().limit(bytes.length - Integer.BYTES);
             if (in.getInt(covered.limit()) != crc(covered)) {
-                throw corrupt("a manifest without its checksum", null);
+                throw corrupt("checksum mismatch in the checkpoint manifest", null);
             }
             if (version != VERSION) {
                 throw new StorageException(
-                        Kind.NEWER_FORMAT, "A checkpoint of format " + version + "; known is " + VERSION);
+                        Kind.NEWER_FORMAT,
+                        "Unsupported checkpoint format " + version + "; this version supports format " + VERSION);
             }
             int shard = in.getInt();
             long term = in.getLong();
@@ -90,11 +91,11 @@ public final class ManifestCodec {
                 files.add(new CheckpointFile(text(in), in.getLong()));
             }
             if (in.position() != covered.limit()) {
-                throw corrupt("a manifest with bytes behind its end", null);
+                throw corrupt("the checkpoint manifest has trailing bytes", null);
             }
             return new CheckpointManifest(shard, source, mark, files);
         } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
-            throw corrupt("a manifest that cannot be: " + e.getMessage(), e);
+            throw corrupt("invalid checkpoint manifest: " + e.getMessage(), e);
         }
     }
 

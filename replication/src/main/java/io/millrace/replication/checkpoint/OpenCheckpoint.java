@@ -35,13 +35,13 @@ final class OpenCheckpoint {
     private CheckpointFile file(String name) {
         CheckpointFile file = files.get(name);
         if (file == null) {
-            throw invalid("there is no file " + name);
+            throw invalid("file " + name + " does not exist");
         }
         return file;
     }
 
     private FaultException invalid(String what) {
-        return Fault.of(ErrorCode.INVALID_REQUEST, "shard/" + manifest.shard(), what + " in " + manifest)
+        return Fault.of(ErrorCode.INVALID_REQUEST, "shard/" + manifest.shard(), what + " in the " + manifest)
                 .asException();
     }
 
@@ -69,15 +69,17 @@ final class OpenCheckpoint {
     void read(String name, long offset, ByteBuffer target) {
         CheckpointFile file = file(name);
         if (offset < 0 || offset > file.bytes() - target.remaining()) {
-            throw invalid(target.remaining() + " bytes at " + offset + " of " + name + " do not lie");
+            throw invalid("cannot read " + target.remaining() + " bytes at position " + offset
+                    + ": the range is outside file " + name);
         }
         int wanted = target.remaining();
         try (LogFile opened = fileOps.open(directory.resolve(name), FileOps.Access.READ)) {
             if (opened.read(target, offset) < wanted) {
-                throw new StorageException(Kind.CORRUPT, name + " ends before " + (offset + wanted));
+                throw new StorageException(
+                        Kind.CORRUPT, name + " is truncated: it ends before position " + (offset + wanted));
             }
         } catch (IOException e) {
-            throw StorageException.of("read of " + directory.resolve(name), e);
+            throw StorageException.of("Failed to read " + directory.resolve(name), e);
         }
     }
 }

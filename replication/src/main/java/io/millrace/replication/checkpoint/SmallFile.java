@@ -37,7 +37,7 @@ final class SmallFile {
         try (LogFile file = fileOps.open(directory.resolve(name), FileOps.Access.READ)) {
             long size = file.size();
             if (size > MAX_BYTES) {
-                throw new IOException(directory.resolve(name) + " has " + size + " bytes");
+                throw new IOException(directory.resolve(name) + " is too large: " + size + " bytes");
             }
             ByteBuffer bytes = ByteBuffer.allocate((int) size);
             file.read(bytes, 0);

@@ -66,9 +66,9 @@ public final class Erasure {
             throw Fault.of(
                             ErrorCode.CORRUPT,
                             "partition/" + partition,
-                            "Between offsets " + from + " and " + swept.settled() + " are " + swept.damaged()
-                                    + " damaged extents and " + swept.undecoded()
-                                    + " batches that cannot be decoded, and may contain what is to be erased.")
+                            "Cannot complete the erasure: offsets " + from + " to " + swept.settled() + " include "
+                                    + swept.damaged() + " corrupt extents and " + swept.undecoded()
+                                    + " batches that cannot be decoded. They may contain records that must be erased.")
                     .asException();
         }
         return new Step(swept.settled(), swept.dropped(), swept.freedBytes());

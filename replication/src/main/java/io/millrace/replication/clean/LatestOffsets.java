@@ -60,7 +60,7 @@ final class LatestOffsets {
         try {
             sha.digest(digest, 0, digest.length);
         } catch (DigestException e) {
-            throw new IllegalStateException("no room for a digest", e);
+            throw new IllegalStateException("the buffer is too small for a digest", e);
         }
     }
 
@@ -104,7 +104,7 @@ final class LatestOffsets {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 }

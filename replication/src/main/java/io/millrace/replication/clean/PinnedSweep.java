@@ -75,7 +75,7 @@ public final class PinnedSweep {
         }
         if (records > 0) {
             LOG.info(
-                    "Partition {}: {} expired records, {} bytes, behind one that is still needed were taken out",
+                    "Partition {}: removed {} expired records ({} bytes) that followed a record which must still be retained",
                     partition,
                     records,
                     bytes);

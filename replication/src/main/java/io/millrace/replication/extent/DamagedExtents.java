@@ -88,7 +88,7 @@ public final class DamagedExtents {
             last.addLast(extent);
         }
         LOG.info(
-                "Shard {}: offsets {} to {} of partition {} are repaired",
+                "Shard {}: repaired offsets {} to {} of partition {}",
                 shard,
                 row.baseOffset(),
                 row.lastOffset(),

@@ -216,16 +216,16 @@ public final class ExtentReader {
     private @Nullable String wrong(BatchHeader header, Place place) {
         int end = place.position() + header.sizeInBytes();
         if (header.baseOffset() != place.offset()) {
-            return "base offset " + header.baseOffset() + " where " + place.offset() + " was written";
+            return "the batch has base offset " + header.baseOffset() + ", expected " + place.offset();
         }
         if (header.lastOffset() > row.lastOffset() || end > row.length() || end < 0) {
-            return "the batch reaches beyond its extent";
+            return "the batch extends past the end of its extent";
         }
         if ((end == row.length()) != (header.lastOffset() == row.lastOffset())) {
             return "the batches do not fill their extent";
         }
         if (header.partitionLeaderEpoch() != leaderEpoch) {
-            return "leader epoch " + header.partitionLeaderEpoch() + " where " + leaderEpoch + " was written";
+            return "the batch has leader epoch " + header.partitionLeaderEpoch() + ", expected " + leaderEpoch;
         }
         return null;
     }

@@ -222,8 +222,8 @@ public final class StoredExtents {
                     throw Fault.of(
                                     ErrorCode.UNKNOWN_PARTITION,
                                     resource,
-                                    "no extent of partition " + partition + " with offsets " + baseOffset + " to "
-                                            + lastOffset + " and " + length + " bytes")
+                                    "partition " + partition + " has no extent with offsets " + baseOffset + " to "
+                                            + lastOffset + " and a size of " + length + " bytes")
                             .asException();
                 }
                 return read(view, row, known.id());

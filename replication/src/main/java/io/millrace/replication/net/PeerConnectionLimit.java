@@ -80,8 +80,8 @@ public final class PeerConnectionLimit {
         }
         if (isFirst) {
             log.warn(
-                    "More than {} connections from {} to the port between brokers at {}: closing those without an"
-                            + " introduction. Close this port to all but brokers.",
+                    "More than {} connections from {} to the inter-broker port {}; closing those that have not"
+                            + " completed the handshake. Restrict access to this port to brokers.",
                     perAddress,
                     address,
                     channel.localAddress());

@@ -117,7 +117,7 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
                 mend(each);
             } catch (RuntimeException e) {
                 // After any error the waiting payloads must be checked again, because no other component checks them.
-                log.warn("shard/{}: what its payloads wait for could not be looked at", each.shard(), e);
+                log.warn("shard/{}: failed to check for missing payloads; will retry", each.shard(), e);
             }
         }
         if (waiting) {

@@ -147,8 +147,8 @@ public final class ShardPayloads {
     public void append(long term, long raftIndex, int crc, List<ByteBuffer> payload) {
         synchronized (lock) {
             if (!wanted.isEmpty()) {
-                throw new IllegalStateException(
-                        "shard/" + shard + ": entry " + raftIndex + " while " + wanted.firstKey() + " has no payload");
+                throw new IllegalStateException("shard/" + shard + ": cannot append entry " + raftIndex
+                        + " while the payload of entry " + wanted.firstKey() + " is missing");
             }
             shardLog.append(term, raftIndex, crc, payload);
         }
@@ -205,7 +205,7 @@ public final class ShardPayloads {
         if (!fits || want.payload != null) {
             if (!fits) {
                 log.warn(
-                        "shard/{}: dropped a payload of entry {}, term {}: it is not what the header of term {} says",
+                        "shard/{}: discarded the payload of entry {} (term {}): it does not match the entry header from term {}",
                         shard,
                         payload.id().raftIndex(),
                         payload.id().term(),
@@ -497,7 +497,7 @@ public final class ShardPayloads {
             shardLog.read(found, 0, target);
             return true;
         } catch (StorageException e) {
-            log.warn("shard/{}: the payload of entry {} cannot be read for a peer", shard, raftIndex, e);
+            log.warn("shard/{}: failed to read the payload of entry {} for another broker", shard, raftIndex, e);
             return false;
         }
     }
@@ -515,7 +515,7 @@ public final class ShardPayloads {
         try {
             return applied.find(term, raftIndex);
         } catch (StorageException e) {
-            log.warn("shard/{}: the place of entry {} cannot be read", shard, raftIndex, e);
+            log.warn("shard/{}: failed to look up the payload location of entry {}", shard, raftIndex, e);
             return null;
         }
     }

@@ -124,10 +124,11 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
             throw new RefusedException(HelloRefusal.WRONG_CLUSTER, who);
         }
         if (hello.expectedBroker() != config.brokerId()) {
-            throw new RefusedException(HelloRefusal.WRONG_BROKER, who + " looks for " + hello.expectedBroker());
+            throw new RefusedException(
+                    HelloRefusal.WRONG_BROKER, who + " expected to reach broker " + hello.expectedBroker());
         }
         if (!config.wire().isFrom(channel, hello.brokerId())) {
-            throw new RefusedException(HelloRefusal.WRONG_BROKER, who + " has the certificate of another broker");
+            throw new RefusedException(HelloRefusal.WRONG_BROKER, who + " presented the certificate of another broker");
         }
         if (hello.brokerId() == config.brokerId()) {
             throw new RefusedException(HelloRefusal.SELF, who);
@@ -161,7 +162,7 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
         PullAnswers answers = new PullAnswers(channel, listener, counted, config.limits(), readers);
         IncomingStream sink = new IncomingStream(broker, listener, counted, answers, () -> forget(broker, stream));
         Consumer<String> giveUp = why -> {
-            log.warn("closes the stream of broker {}: {}", broker, why);
+            log.warn("Closing the replication connection from broker {}: {}", broker, why);
             channel.close();
         };
         FrameReader frames = new FrameReader(sink, budget, config.limits().payloadBytes(), giveUp);
@@ -184,7 +185,11 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
             first = logged.size() < LOGGED && logged.add(cause);
         }
         if (first) {
-            log.warn("refuses a peer stream from {}: {}, {}", channel.remoteAddress(), why.refusal(), why.getMessage());
+            log.warn(
+                    "Rejected the replication connection from {}: {}, {}",
+                    channel.remoteAddress(),
+                    why.refusal(),
+                    why.getMessage());
         }
     }
 }

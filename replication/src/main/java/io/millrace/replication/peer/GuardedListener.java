@@ -26,7 +26,7 @@ final class GuardedListener implements PeerListener {
         try {
             listener.pushed(fromBroker, payload);
         } catch (RuntimeException e) {
-            log.error("the listener failed on payload {} from broker {}", payload.id(), fromBroker, e);
+            log.error("Failed to process payload {} from broker {}", payload.id(), fromBroker, e);
             payload.close();
         }
     }
@@ -36,7 +36,7 @@ final class GuardedListener implements PeerListener {
         try {
             return listener.lend(id, length);
         } catch (RuntimeException e) {
-            log.error("the listener failed to lend payload {}", id, e);
+            log.error("Failed to read payload {} from memory", id, e);
             return null;
         }
     }
@@ -46,7 +46,7 @@ final class GuardedListener implements PeerListener {
         try {
             return listener.copy(id, target);
         } catch (RuntimeException e) {
-            log.error("the listener failed to copy payload {}", id, e);
+            log.error("Failed to copy payload {}", id, e);
             return false;
         }
     }
@@ -56,7 +56,7 @@ final class GuardedListener implements PeerListener {
         try {
             return listener.lengthOf(id);
         } catch (RuntimeException e) {
-            log.error("the listener failed to look up payload {}", id, e);
+            log.error("Failed to look up payload {}", id, e);
             return -1;
         }
     }
@@ -100,7 +100,7 @@ final class GuardedListener implements PeerListener {
         try {
             call.run();
         } catch (RuntimeException e) {
-            log.error("the listener failed on {} of broker {}", what, broker, e);
+            log.error("Failed to handle the event '{}' for broker {}", what, broker, e);
         }
     }
 }

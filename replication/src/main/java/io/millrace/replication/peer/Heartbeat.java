@@ -42,7 +42,7 @@ final class Heartbeat extends ChannelDuplexHandler {
         silentBeats = heard || !context.channel().config().isAutoRead() ? 0 : silentBeats + 1;
         heard = false;
         if (silentBeats * times.ping() >= times.silence()) {
-            giveUp.accept("nothing heard for " + times.silence() + " ms");
+            giveUp.accept("no data received for " + times.silence() + " ms");
             return;
         }
         // A ping that is still in the send buffer is enough, so no second one is sent.

@@ -30,7 +30,7 @@ final class IncomingStream implements FrameReader.Sink {
     @Override
     public boolean wants(FrameHeader header) throws WireException {
         if (header.kind() != FrameKind.PUSH) {
-            throw new WireException(header.kind() + " on a connection that the peer made");
+            throw new WireException("unexpected " + header.kind() + " frame on an incoming connection");
         }
         return true;
     }
@@ -63,7 +63,7 @@ final class IncomingStream implements FrameReader.Sink {
                     listener.time(broker, header.request(), header.term());
                 }
             }
-            default -> throw new WireException(header.kind() + " on a connection that the peer made");
+            default -> throw new WireException("unexpected " + header.kind() + " frame on an incoming connection");
         }
     }
 

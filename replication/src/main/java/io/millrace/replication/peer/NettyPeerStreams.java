@@ -121,7 +121,7 @@ public final class NettyPeerStreams implements PeerStreams {
                 .awaitUninterruptibly();
         if (!binding.isSuccess()) {
             throw new IOException(
-                    "cannot listen for peers on " + config.host() + ":" + config.port() + ": "
+                    "cannot listen for inter-broker connections on " + config.host() + ":" + config.port() + ": "
                             + binding.cause().getMessage(),
                     binding.cause());
         }
@@ -138,7 +138,7 @@ public final class NettyPeerStreams implements PeerStreams {
     /** Sets the peers to which streams are kept open. Streams to other peers, or to other addresses, are closed. */
     public synchronized void connectTo(Map<Integer, PeerAddress> peers) {
         if (peers.containsKey(config.brokerId())) {
-            throw new IllegalArgumentException("broker " + config.brokerId() + " is no peer of itself");
+            throw new IllegalArgumentException("broker " + config.brokerId() + " cannot be its own peer");
         }
         if (closed) {
             return;
@@ -181,7 +181,7 @@ public final class NettyPeerStreams implements PeerStreams {
     @Override
     public void push(int broker, PayloadId id, int length, int crc) {
         if (length < 1 || length > config.limits().payloadBytes()) {
-            throw new IllegalArgumentException("payload " + id + " of " + length + " bytes");
+            throw new IllegalArgumentException("payload " + id + " has an invalid size of " + length + " bytes");
         }
         PeerLink link = links.get(broker);
         if (link == null) {
@@ -196,7 +196,7 @@ public final class NettyPeerStreams implements PeerStreams {
         CompletableFuture<@Nullable ReceivedPayload> future = new CompletableFuture<>();
         PeerLink link = links.get(broker);
         if (link == null) {
-            future.completeExceptionally(new IOException("broker " + broker + " is no peer"));
+            future.completeExceptionally(new IOException("broker " + broker + " is not a known peer"));
         } else {
             link.pull(id, timeoutNanos, future);
         }
@@ -206,7 +206,8 @@ public final class NettyPeerStreams implements PeerStreams {
     @Override
     public void announce(ShardLeader leader) {
         if (leader.broker() != config.brokerId()) {
-            throw new IllegalArgumentException("broker " + config.brokerId() + " speaks for itself, not as " + leader);
+            throw new IllegalArgumentException(
+                    "broker " + config.brokerId() + " cannot announce the leadership of another broker: " + leader);
         }
         announced.merge(leader.shard(), leader, (before, now) -> now.term() < before.term() ? before : now);
         links.values().forEach(link -> link.announce(() -> announced.get(leader.shard())));
@@ -293,7 +294,7 @@ public final class NettyPeerStreams implements PeerStreams {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException | RejectedExecutionException e) {
-            log.warn("streams to peers did not end in time", e);
+            log.warn("Timed out closing the replication connections", e);
         }
         readers.shutdownNow();
         names.close();
@@ -305,7 +306,7 @@ public final class NettyPeerStreams implements PeerStreams {
     private void awaitReaders() {
         try {
             if (!readers.awaitTermination(THREADS_MILLIS / 2, TimeUnit.MILLISECONDS)) {
-                log.warn("an answer to a pull is still being read");
+                log.warn("A payload read for another broker is still running at shutdown");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

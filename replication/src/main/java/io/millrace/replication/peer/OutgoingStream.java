@@ -151,7 +151,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
     @Override
     public boolean wants(FrameHeader header) throws WireException {
         if (header.kind() != FrameKind.PULLED) {
-            throw new WireException(header.kind() + " on a connection that this side made");
+            throw new WireException("unexpected " + header.kind() + " frame on an outgoing connection");
         }
         return pulls.knows(header.request());
     }
@@ -167,7 +167,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
     @Override
     public void corrupt(FrameHeader header) {
         counters.corrupt.increment();
-        pulls.fail(header.request(), "the answer came without its CRC");
+        pulls.fail(header.request(), "CRC mismatch in the response");
     }
 
     @Override
@@ -175,7 +175,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
         switch (header.kind()) {
             case NONE -> pulls.none(header.request());
             case PING -> {}
-            default -> throw new WireException(header.kind() + " on a connection that this side made");
+            default -> throw new WireException("unexpected " + header.kind() + " frame on an outgoing connection");
         }
     }
 
@@ -183,7 +183,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
     public void closed() {
         closed = true;
         counters.droppedUnconnected.add(queue.clear());
-        pulls.failAll("the stream broke");
+        pulls.failAll("the connection was lost");
         onClosed.run();
     }
 }

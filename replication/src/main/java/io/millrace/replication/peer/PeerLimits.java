@@ -39,13 +39,14 @@ public record PeerLimits(
         atLeastOne("answerBytes", answerBytes);
         atLeastOne("waitingPulls", waitingPulls);
         if (Math.min(pushedBytes, Math.min(pulledBytes, queuedBytes)) < payloadBytes) {
-            throw new IllegalArgumentException("a bound is below the largest payload, " + payloadBytes + " bytes");
+            throw new IllegalArgumentException(
+                    "a buffer limit is below the maximum payload size of " + payloadBytes + " bytes");
         }
     }
 
     private static void atLeastOne(String name, long value) {
         if (value < 1) {
-            throw new IllegalArgumentException(name + " is " + value);
+            throw new IllegalArgumentException("invalid value for " + name + ": " + value);
         }
     }
 

@@ -130,7 +130,8 @@ final class PeerLink implements Greeting.Outcome {
     void pull(PayloadId id, long timeoutNanos, CompletableFuture<@Nullable ReceivedPayload> future) {
         if (pulls.incrementAndGet() > config.limits().pulls()) {
             pulls.decrementAndGet();
-            future.completeExceptionally(new IOException("too many pulls are under way to broker " + broker));
+            future.completeExceptionally(
+                    new IOException("too many payload requests are in flight to broker " + broker));
             return;
         }
         try {
@@ -145,7 +146,7 @@ final class PeerLink implements Greeting.Outcome {
             });
         } catch (RejectedExecutionException e) {
             pulls.decrementAndGet();
-            future.completeExceptionally(new IOException("the peer streams are closed", e));
+            future.completeExceptionally(new IOException("the replication connections are closed", e));
         }
     }
 
@@ -181,7 +182,7 @@ final class PeerLink implements Greeting.Outcome {
                 }
             });
         } catch (RejectedExecutionException e) {
-            log.debug("not said, closing");
+            log.debug("Dropped a message to another broker during shutdown");
         }
     }
 
@@ -201,7 +202,7 @@ final class PeerLink implements Greeting.Outcome {
     private void end() {
         closed = true;
         cancel(next);
-        giveUp("closed here");
+        giveUp("the connection was closed by this broker");
     }
 
     private void giveUp(String why) {
@@ -209,7 +210,7 @@ final class PeerLink implements Greeting.Outcome {
         Channel current = channel;
         if (current != null) {
             if (!closed) {
-                log.warn("closes the stream to broker {}: {}", broker, why);
+                log.warn("Closing the replication connection to broker {}: {}", broker, why);
             }
             current.close();
         }
@@ -229,7 +230,7 @@ final class PeerLink implements Greeting.Outcome {
             try {
                 loop.execute(() -> lookedUp(found, unknown));
             } catch (RejectedExecutionException e) {
-                log.debug("looked up too late, closing");
+                log.debug("Ignored the result of a DNS lookup during shutdown");
             }
         });
     }
@@ -239,7 +240,7 @@ final class PeerLink implements Greeting.Outcome {
             return;
         }
         if (found == null) {
-            log.debug("host {} of broker {} is not found: {}", address.host(), broker, String.valueOf(unknown));
+            log.debug("Failed to resolve host {} of broker {}: {}", address.host(), broker, String.valueOf(unknown));
             tries++;
             again();
         } else {
@@ -282,7 +283,7 @@ final class PeerLink implements Greeting.Outcome {
         channel = null;
         if (broken && !closed && nobodyListens(cause)) {
             broken = false;
-            log.info("broker {} has ended: its stream broke, and a new connection is refused", broker);
+            log.info("Broker {} is down: the connection was lost and a new connection was refused", broker);
             listener.refused(broker);
         }
         again();
@@ -308,7 +309,7 @@ final class PeerLink implements Greeting.Outcome {
         stream = up;
         counters.connects.increment();
         announcements.get().forEach(up::announce);
-        log.info("stream to broker {} at {} is up", broker, greeted.remoteAddress());
+        log.info("Established the replication connection to broker {} at {}", broker, greeted.remoteAddress());
         listener.connected(broker);
     }
 
@@ -326,7 +327,7 @@ final class PeerLink implements Greeting.Outcome {
         stream = null;
         broken = !givenUp;
         cancel(steady);
-        log.info("stream to broker {} is down", broker);
+        log.info("Lost the replication connection to broker {}", broker);
         listener.disconnected(broker);
         ended();
     }
@@ -334,7 +335,12 @@ final class PeerLink implements Greeting.Outcome {
     @Override
     public void refused(RefusedException why) {
         if (refusal != why.refusal()) {
-            log.warn("no stream to broker {} at {}: {}, {}", broker, address, why.refusal(), why.getMessage());
+            log.warn(
+                    "Failed to establish the replication connection to broker {} at {}: {}, {}",
+                    broker,
+                    address,
+                    why.refusal(),
+                    why.getMessage());
         }
         refusal = why.refusal();
     }

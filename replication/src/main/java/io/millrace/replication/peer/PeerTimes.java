@@ -13,8 +13,8 @@ package io.millrace.replication.peer;
 public record PeerTimes(int connect, int handshake, int ping, int silence, int retry, int retryMax) {
     public PeerTimes {
         if (connect < 1 || handshake < 1 || ping < 1 || silence < 2 * ping || retry < 1 || retryMax < retry) {
-            throw new IllegalArgumentException("times of peer streams: " + connect + ", " + handshake + ", " + ping
-                    + ", " + silence + ", " + retry + ", " + retryMax);
+            throw new IllegalArgumentException("invalid timeouts for replication connections: " + connect + ", "
+                    + handshake + ", " + ping + ", " + silence + ", " + retry + ", " + retryMax);
         }
     }
 

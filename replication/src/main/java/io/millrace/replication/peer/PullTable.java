@@ -40,7 +40,7 @@ final class PullTable {
     long add(PayloadId id, long timeoutNanos, CompletableFuture<@Nullable ReceivedPayload> future, Runnable ended) {
         long request = ++lastRequest;
         ScheduledFuture<?> timeout = loop.schedule(
-                () -> fail(request, "no answer in " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms"),
+                () -> fail(request, "no response within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms"),
                 timeoutNanos,
                 TimeUnit.NANOSECONDS);
         pulls.put(request, new Pull(id, future, timeout, ended));
@@ -60,8 +60,8 @@ final class PullTable {
         }
         if (!pull.id().equals(payload.id())) {
             payload.close();
-            failed(pull, "answered with another payload");
-            throw new WireException("payload " + payload.id() + " answers the pull of " + pull.id());
+            failed(pull, "the response contains a different payload");
+            throw new WireException("received payload " + payload.id() + " in response to a request for " + pull.id());
         }
         counters.pullsAnswered.increment();
         if (!pull.future().complete(payload)) {
@@ -99,6 +99,6 @@ final class PullTable {
 
     private void failed(Pull pull, String why) {
         counters.pullsFailed.increment();
-        pull.future().completeExceptionally(new IOException("pull of " + pull.id() + ": " + why));
+        pull.future().completeExceptionally(new IOException("failed to fetch payload " + pull.id() + ": " + why));
     }
 }

@@ -15,7 +15,7 @@ import jdk.jfr.StackTrace;
 @Name("millrace.Election")
 @Label("Election")
 @Category("Millrace")
-@Description("From when this broker's replica of a shard knew of no leader until it knew of one")
+@Description("Time during which this broker's replica of a shard had no known leader")
 @StackTrace(false)
 final class ElectionEvent extends Event {
     @Label("Shard")
@@ -25,7 +25,7 @@ final class ElectionEvent extends Event {
     long term;
 
     @Label("Leader")
-    @Description("Id of the broker")
+    @Description("Broker id of the new leader")
     int leader;
 
     static ElectionEvent begun() {

@@ -287,12 +287,12 @@ final class FollowerAppender extends LogAppenderBase {
                 // Ratis stays above the entries that the follower has acknowledged. One restored from a backup lacks
                 // them.
                 next = Math.min(next, reply.getNextIndex());
-                pause("it has another log");
+                pause("the follower's log does not match the leader's");
             }
         } else if (reply == null) {
             pause(String.valueOf(trouble.failure()));
         } else if (!onFollowerTerm(reply.getTerm())) {
-            pause("it answers " + reply.getResult() + " in term " + reply.getTerm());
+            pause("the follower responded with " + reply.getResult() + " in term " + reply.getTerm());
         }
         getFollower().setNextIndex(next);
         flight = new Flight(next);
@@ -307,7 +307,7 @@ final class FollowerAppender extends LogAppenderBase {
      */
     private void pause(String why) throws InterruptedException {
         if (Integer.bitCount(++failures) == 1) {
-            log.info("{}: try {}: {}", this, failures, why);
+            log.info("{}: replication attempt {} failed: {}", this, failures, why);
         }
         TimeUnit.NANOSECONDS.sleep(Math.min(LONGEST_PAUSE_NANOS, SHORTEST_PAUSE_NANOS << Math.min(failures - 1, 10)));
     }

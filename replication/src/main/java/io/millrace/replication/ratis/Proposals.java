@@ -90,12 +90,12 @@ final class Proposals<R> {
      */
     Pending<R> add(Proposal proposal, long nowNanos) {
         if (pending.size() >= LIMIT) {
-            String message = LIMIT + " proposals wait already";
+            String message = "the maximum of " + LIMIT + " pending writes has been reached";
             throw Fault.of(ErrorCode.OVERLOADED, resource, message).asException();
         }
         Pending<R> added = new Pending<>(proposal, nowNanos);
         if (pending.putIfAbsent(new Key(proposal.term(), proposal.seq()), added) != null) {
-            String message = "entry " + proposal.seq() + " of term " + proposal.term() + " was proposed before";
+            String message = "entry " + proposal.seq() + " of term " + proposal.term() + " was already proposed";
             throw Fault.of(ErrorCode.NOT_LEADER, resource, message).asException();
         }
         return added;
@@ -143,7 +143,7 @@ final class Proposals<R> {
     void expire(long sinceNanos) {
         for (Pending<R> each : pending.values()) {
             if (each.sinceNanos - sinceNanos < 0) {
-                fail(each, ErrorCode.SHARD_UNAVAILABLE, "not decided in time", null);
+                fail(each, ErrorCode.SHARD_UNAVAILABLE, "timed out waiting for the write to be committed", null);
             }
         }
     }

@@ -146,7 +146,7 @@ final class RaftGroupAdmin {
                 .build();
         SetConfigurationRequest request = new SetConfigurationRequest(
                 clientId, division.getId(), division.getMemberId().getGroupId(), CALL_IDS.incrementAndGet(), arguments);
-        return ask(() -> server.setConfigurationAsync(request), "the members were not changed", timeoutMillis);
+        return ask(() -> server.setConfigurationAsync(request), "failed to change the shard's replicas", timeoutMillis);
     }
 
     /**
@@ -173,7 +173,7 @@ final class RaftGroupAdmin {
     }
 
     private CompletableFuture<Void> transferUntil(RaftPeerId next, long deadlineNanos) {
-        return giveUp(next, "leadership was not handed to " + next, leftMillis(deadlineNanos))
+        return giveUp(next, "failed to transfer leadership to " + next, leftMillis(deadlineNanos))
                 .exceptionallyCompose(failure -> {
                     if (isTimeout(failure) && deadlineNanos - nanos.getAsLong() > 0) {
                         return afterEarlyTimeout(next, deadlineNanos, failure);
@@ -239,11 +239,12 @@ final class RaftGroupAdmin {
      * proposals again.
      */
     void stepDown() {
-        log.warn("{}: leadership could not be handed over; this replica steps down, and the others elect", name);
-        var unused = giveUp(null, "it did not step down", STEP_DOWN_MILLIS).exceptionally(failure -> {
-            log.warn("{}", failure.getMessage());
-            return null;
-        });
+        log.warn("{}: failed to transfer leadership; stepping down so that the other replicas elect a leader", name);
+        var unused = giveUp(null, "failed to step down as leader", STEP_DOWN_MILLIS)
+                .exceptionally(failure -> {
+                    log.warn("{}", failure.getMessage());
+                    return null;
+                });
     }
 
     private interface Question {
@@ -286,7 +287,7 @@ final class RaftGroupAdmin {
     private FaultException fault(Throwable cause, String what) {
         ErrorCode code = division.getInfo().isLeader() ? ErrorCode.SHARD_UNAVAILABLE : ErrorCode.NOT_LEADER;
         String why = cause instanceof ReconfigurationInProgressException
-                ? "those that come by an earlier change are still catching up"
+                ? "replicas added by an earlier change are still catching up"
                 : cause.getMessage();
         return new FaultException(Fault.of(code, name, what + ": " + why), cause);
     }

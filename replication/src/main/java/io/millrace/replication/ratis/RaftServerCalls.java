@@ -138,7 +138,7 @@ final class RaftServerCalls implements RaftServerRpc {
         InetSocketAddress address = peers.get(to);
         CallTransport open = calls;
         if (address == null || open == null) {
-            return CompletableFuture.failedFuture(new IOException("no way to " + to));
+            return CompletableFuture.failedFuture(new IOException("no known address for " + to));
         }
         return open.call(
                         RaftVoter.brokerId(to.toString()),
@@ -160,11 +160,11 @@ final class RaftServerCalls implements RaftServerRpc {
             return answer.get(ANSWER_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while a peer answers");
+            throw new InterruptedIOException("interrupted while waiting for a response from another broker");
         } catch (ExecutionException e) {
             throw new IOException(e.getMessage(), e);
         } catch (TimeoutException e) {
-            throw new IOException("no answer in time", e);
+            throw new IOException("timed out waiting for a response", e);
         }
     }
 }

@@ -35,8 +35,8 @@ public record RatisConfig(
 
     public RatisConfig {
         if (port < 0 || port > 65_535 || proposalTimeoutMillis <= 0 || stallTimeoutMillis <= 0) {
-            throw new IllegalArgumentException(
-                    "port " + port + ", timeouts " + proposalTimeoutMillis + " and " + stallTimeoutMillis + " ms");
+            throw new IllegalArgumentException("invalid Raft configuration: port " + port + ", timeouts "
+                    + proposalTimeoutMillis + " and " + stallTimeoutMillis + " ms");
         }
     }
 
@@ -49,7 +49,8 @@ public record RatisConfig(
     public record Retained(long entries, long payloadBytes) {
         public Retained {
             if (entries < 1 || payloadBytes < 1) {
-                throw new IllegalArgumentException("retained: " + entries + " entries, " + payloadBytes + " bytes");
+                throw new IllegalArgumentException(
+                        "invalid Raft log retention: " + entries + " entries, " + payloadBytes + " bytes");
             }
         }
 

@@ -124,7 +124,7 @@ public final class RatisHost implements AutoCloseable {
             RatisEvents events,
             FailStop failStop) {
         if (config.isAlone() != (exchange == null)) {
-            throw new IllegalArgumentException("a broker has peers and streams to them, or neither");
+            throw new IllegalArgumentException("peers and replication connections must be configured together");
         }
         RatisHost host = new RatisHost(config, exchange, events, failStop);
         try {
@@ -185,7 +185,11 @@ public final class RatisHost implements AutoCloseable {
                             name, current, group.shardLog(), group.machine().applied())
                     .run();
             if (recovered.last() >= 0) {
-                log.info("{}: {} over {}", name, recovered, group.machine().applied());
+                log.info(
+                        "{}: recovered the Raft log: {}; the index is at {}",
+                        name,
+                        recovered,
+                        group.machine().applied());
             }
         } catch (IOException | StorageException e) {
             quarantine(shard, e);
@@ -203,14 +207,14 @@ public final class RatisHost implements AutoCloseable {
         if (StorageException.of("shard/" + shard, cause).kind() == StorageException.Kind.FULL) {
             failStop.fail("shard/" + shard + " cannot be started: the disk is full", cause);
         }
-        log.error("shard/{} is quarantined: it does not start", shard, cause);
+        log.error("shard/{} failed to start and is quarantined", shard, cause);
         damaged.put(shard, cause);
     }
 
     private StateMachine stateMachine(RaftGroupId groupId) {
         StateMachine found = stateMachines.get(groupId);
         if (found == null) {
-            throw new IllegalStateException("no shard has the Raft group " + groupId);
+            throw new IllegalStateException("no shard belongs to Raft group " + groupId);
         }
         return found;
     }
@@ -251,10 +255,10 @@ public final class RatisHost implements AutoCloseable {
             }
         } catch (IOException | ExecutionException | TimeoutException e) {
             // Ratis may continue to write, so its files must not be used.
-            failStop.fail("shard/" + shard + ": Raft does not let go of the group", e);
+            failStop.fail("shard/" + shard + ": failed to remove the Raft group", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            failStop.fail("shard/" + shard + ": interrupted while the group stops", e);
+            failStop.fail("shard/" + shard + ": interrupted while stopping the Raft group", e);
         }
         removed.closed();
         stateMachines.remove(groupId);
@@ -306,7 +310,7 @@ public final class RatisHost implements AutoCloseable {
                 quarantine(each.getKey(), e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new IOException("interrupted while the shards start", e);
+                throw new IOException("interrupted while starting the shards", e);
             }
         }
     }
@@ -390,7 +394,7 @@ public final class RatisHost implements AutoCloseable {
         RatisLog<?> found = logs.get(shard);
         if (found == null) {
             Throwable cause = damaged.get(shard);
-            Fault fault = Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/" + shard, "the shard did not start");
+            Fault fault = Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/" + shard, "the shard failed to start");
             throw cause == null ? fault.asException() : new FaultException(fault, cause);
         }
         return (ReplicatedLog<R>) found;
@@ -425,7 +429,7 @@ public final class RatisHost implements AutoCloseable {
                 logs.values().forEach(each -> each.watch(now));
             }
         } catch (RuntimeException | Error e) {
-            failStop.fail("the Raft watchdog", e); // without the watchdog, waits have no time limit
+            failStop.fail("the Raft watchdog failed", e); // without the watchdog, waits have no time limit
         }
     }
 
@@ -480,7 +484,7 @@ public final class RatisHost implements AutoCloseable {
             try {
                 part.close();
             } catch (IOException | RuntimeException e) {
-                log.warn("{} did not close cleanly", what, e);
+                log.warn("Failed to close {} cleanly", what, e);
             }
         });
         closer.start();
@@ -491,9 +495,9 @@ public final class RatisHost implements AutoCloseable {
         }
         long millis = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - start);
         if (closer.isAlive()) {
-            log.error("{} did not close within {} ms and is left behind", what, millis);
+            log.error("Timed out closing {} after {} ms; continuing the shutdown", what, millis);
         } else {
-            log.info("{} closed in {} ms", what, millis);
+            log.info("Closed {} in {} ms", what, millis);
         }
     }
 

@@ -119,7 +119,8 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         this.leadership = new LeadershipView(name, group.machine()::onLeadership);
         this.payloads = new ShardPayloads(group.shard(), group.shardLog(), group.machine()::payload);
         payloads.members(this);
-        port.starting(groupId, peerId, cause -> failStop.fail(name + ": the term or vote cannot be stored", cause));
+        port.starting(
+                groupId, peerId, cause -> failStop.fail(name + ": failed to store the Raft term and vote", cause));
         if (exchange != null) {
             exchange.open(payloads);
         }
@@ -217,7 +218,7 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         } catch (IOException | RuntimeException e) {
             replied(pending, null, e);
         } catch (Error e) {
-            failStop.fail(name + ": proposing", e);
+            failStop.fail(name + ": failed to propose an entry", e);
             replied(pending, null, e);
         } finally {
             inCallSinceNanos = 0;
@@ -243,7 +244,8 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
     private RaftClientRequest request(Pending<R> pending) {
         Proposal proposal = pending.proposal();
         if (proposal.body().length > RatisSettings.MAX_BODY_BYTES) {
-            throw new IllegalArgumentException("a body of " + proposal.body().length + " bytes");
+            throw new IllegalArgumentException(
+                    "an entry body of " + proposal.body().length + " bytes exceeds the maximum size");
         }
         boolean hasPayload = !proposal.payload().isEmpty();
         int payloadBytes = 0;
@@ -280,7 +282,7 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         }
         if (cause != null) {
             pending.refused(); // if it did not enter the log, it never will
-            proposals.fail(pending, ErrorCode.NOT_LEADER, "not taken: " + cause.getMessage(), cause);
+            proposals.fail(pending, ErrorCode.NOT_LEADER, "Raft rejected the write: " + cause.getMessage(), cause);
         }
     }
 
@@ -302,12 +304,14 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         LifeCycle.State state = info.getLifeCycleState();
         // A replica without known members is STARTING until its leader adds it.
         if (state.isClosingOrClosed() || state == LifeCycle.State.EXCEPTION) {
-            quarantine(new ClosedByRaftException(name + ": Raft is " + state));
+            quarantine(new ClosedByRaftException(name + ": the Raft group is in state " + state));
             return;
         }
         long callSince = inCallSinceNanos;
         if (callSince != 0 && nowNanos - callSince > stallTimeoutNanos) {
-            failStop.fail(name + ": a call into Raft hangs", new IllegalStateException("no return"));
+            failStop.fail(
+                    name + ": a call to the Raft library is stuck",
+                    new IllegalStateException("the call did not return"));
         }
         watchDisk(server.getRaftLog(), nowNanos);
     }
@@ -321,8 +325,8 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
             flushedSinceNanos = nowNanos;
         } else if (nowNanos - flushedSinceNanos > stallTimeoutNanos) {
             failStop.fail(
-                    name + ": entries after " + flushed + " do not reach the disk",
-                    new IllegalStateException("stalled"));
+                    name + ": timed out writing the entries after index " + flushed + " to disk",
+                    new IllegalStateException("disk writes are stalled"));
         }
     }
 
@@ -331,9 +335,9 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         if (quarantined == null && !closing) {
             quarantined = cause;
             if (cause instanceof ClosedByRaftException) {
-                log.warn("{} takes no part for now: {}", name, cause.getMessage());
+                log.warn("{} is temporarily offline on this broker: {}", name, cause.getMessage());
             } else {
-                log.error("{} is quarantined: it takes no part any more until the broker is restarted", name, cause);
+                log.error("{} is quarantined: this replica stays offline until the broker is restarted", name, cause);
             }
         }
         leadership.lost(Long.MAX_VALUE);

@@ -79,7 +79,7 @@ record ShardDataApi(
 
     private CompletableFuture<Void> follow(LogEntryProto entry) {
         if (exchange == null) {
-            throw new IllegalStateException("entry " + entry.getIndex() + " came without a proposal");
+            throw new IllegalStateException("entry " + entry.getIndex() + " has no matching proposal");
         }
         EntryEnvelope envelope = EntryEnvelope.decode(
                 entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
@@ -102,7 +102,7 @@ record ShardDataApi(
             directory.forceWhenChanged();
             return DONE;
         } catch (Throwable e) {
-            return failed("force payloads up to entry " + logIndex, e);
+            return failed("fsync payloads up to entry " + logIndex, e);
         }
     }
 
@@ -151,7 +151,7 @@ record ShardDataApi(
     }
 
     private UnsupportedOperationException unsupported() {
-        return new UnsupportedOperationException(name + " takes no Ratis data streams");
+        return new UnsupportedOperationException(name + " does not support Ratis data streams");
     }
 
     private <T> CompletableFuture<T> failed(String what, Throwable cause) {

@@ -135,7 +135,7 @@ final class ShardStateMachine<R>
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws StateMachineException {
         if (!(request.getMessage() instanceof ProposalMessage<?> message)) {
-            throw new StateMachineException(name + " takes entries from its own proposer only", false);
+            throw new StateMachineException(name + " accepts entries only from its own writer", false);
         }
         return TransactionContext.newBuilder()
                 .setStateMachine(this)
@@ -168,7 +168,7 @@ final class ShardStateMachine<R>
     private StateMachineException refusal(Pending<?> pending) {
         long term = pending.proposal().term();
         return new StateMachineException(
-                name + ": entry " + pending.proposal().seq() + " of term " + term + " is not next", false);
+                name + ": entry " + pending.proposal().seq() + " of term " + term + " is out of sequence", false);
     }
 
     private static Pending<?> pending(TransactionContext transaction) {
@@ -199,7 +199,7 @@ final class ShardStateMachine<R>
             quarantine.accept(e);
             closeGroup();
         } catch (Error e) {
-            failStop.fail(name + ": applying entry " + entry.getIndex(), e);
+            failStop.fail(name + ": failed to apply entry " + entry.getIndex(), e);
             throw e;
         }
         return CompletableFuture.completedFuture(Message.EMPTY);
@@ -232,7 +232,8 @@ final class ShardStateMachine<R>
             Frame frame = shardLog.find(entry.getTerm(), index);
             if (frame == null || !RaftLogRecovery.fits(envelope, frame)) {
                 throw new StorageException(
-                        StorageException.Kind.CORRUPT, name + ": no payload for entry " + index + ", but " + frame);
+                        StorageException.Kind.CORRUPT,
+                        name + ": the payload of entry " + index + " is missing or does not match; found " + frame);
             }
             payload = frame.payload();
             logEnd = frame.end();
@@ -308,13 +309,13 @@ final class ShardStateMachine<R>
             return; // the group is being closed: pending writes fail, and none of them was acknowledged
         }
         String where = failedEntry == null ? "a segment" : "entry " + failedEntry.getIndex();
-        failStop.fail(name + ": the Raft log failed at " + where, cause);
+        failStop.fail(name + ": failed to write the Raft log at " + where, cause);
     }
 
     @Override
     public void notifyServerShutdown(RoleInfoProto roleInfo, boolean allServer) {
         if (!allServer && !closing.getAsBoolean()) {
-            quarantine.accept(new ClosedByRaftException(name + ": Raft has shut the group down"));
+            quarantine.accept(new ClosedByRaftException(name + ": the Raft group was shut down"));
         }
     }
 
@@ -414,7 +415,8 @@ final class ShardStateMachine<R>
 
     @Override
     public CompletableFuture<Message> query(Message request) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException(name + " is not read through Raft"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException(name + " does not support reads through Raft"));
     }
 
     @Override

@@ -18,7 +18,7 @@ final class StoppingThreadGroup extends ThreadGroup {
         if (running == null) {
             super.uncaughtException(thread, cause);
         } else {
-            running.fail("Raft's thread " + thread.getName(), cause);
+            running.fail("uncaught error in Raft thread " + thread.getName(), cause);
         }
     }
 

@@ -51,7 +51,7 @@ final class Succession implements AutoCloseable {
         try {
             standForOrphans(dead, shards, others);
         } catch (RejectedExecutionException e) {
-            log.info("broker {} is dead; no replica of this broker stands for election, because it is stopping", dead);
+            log.info("Broker {} is down; not starting leader elections because this broker is stopping", dead);
         }
     }
 
@@ -86,7 +86,7 @@ final class Succession implements AutoCloseable {
         if (first == self) {
             stand(shard, dead);
         } else {
-            log.info("{}: its leader {} is dead; broker {} goes before this one", shard, dead, first);
+            log.info("{}: leader {} is down; waiting for broker {} to start an election first", shard, dead, first);
             CompletableFuture.delayedExecutor(SECOND_TRY_MILLIS, TimeUnit.MILLISECONDS, threads)
                     .execute(() -> stand(shard, dead));
         }
@@ -127,9 +127,9 @@ final class Succession implements AutoCloseable {
         }
         try {
             boolean stands = admin.standForElection(leader);
-            log.info("{}: its leader {} is dead; this replica stands for election: {}", shard, leader, stands);
+            log.info("{}: leader {} is down; election started by this replica: {}", shard, leader, stands);
         } catch (IOException | RuntimeException e) {
-            log.warn("{}: cannot stand for election; the usual timeout applies", shard, e);
+            log.warn("{}: failed to start an election; waiting for the election timeout", shard, e);
         }
     }
 

@@ -299,7 +299,8 @@ public final class PartitionReader {
             return Fault.of(
                     ErrorCode.OFFSET_OUT_OF_RANGE,
                     resource,
-                    "offset " + offset + " is not within " + partition.logStart() + " to " + partition.logEnd(),
+                    "offset " + offset + " is outside the available range " + partition.logStart() + " to "
+                            + partition.logEnd(),
                     new Fault.OffsetRange(
                             partition.logStart(), partition.logEnd(), Math.max(0, lostFrom), partition.logStart()));
         }

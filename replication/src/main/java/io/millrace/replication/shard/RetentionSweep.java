@@ -178,7 +178,7 @@ public final class RetentionSweep {
         Pin last = Collections.min(pins, Comparator.comparingLong(Pin::offset));
         if (last.offset() < start && lossy.add(partition)) {
             LOG.warn(
-                    "Partition {}: records from offset {} on expire unread by group {}: it takes longer than the topic waits for groups",
+                    "Partition {}: records from offset {} are expiring before group {} has consumed them: its lag exceeds the topic's retention limit for unconsumed records",
                     partition,
                     last.offset(),
                     last.group());

@@ -170,7 +170,7 @@ public final class Shard implements AutoCloseable {
     /** Starts serving over a log that drives this shard's machine. The shard closes the log. Called once. */
     public void start(ReplicatedLog<EntryResult> driven) {
         if (writer != null) {
-            throw new IllegalStateException(resource() + " was started before");
+            throw new IllegalStateException(resource() + " was already started");
         }
         long startMicros = TimeUnit.MILLISECONDS.toMicros(time.millis());
         ShardClock running = new ShardClock(machine.timeMicros(), startMicros, time::nanos);
@@ -614,7 +614,7 @@ public final class Shard implements AutoCloseable {
                     Fault later = Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             e.fault().resource(),
-                            "They are damaged on this broker, and other replicas do not answer yet: "
+                            "The records are corrupt on this broker, and no other replica has responded yet: "
                                     + e.fault().message());
                     throw new FaultException(later, e);
                 }
@@ -651,7 +651,7 @@ public final class Shard implements AutoCloseable {
                 boolean ended = started.awaitEnd(CLOSE_MILLIS);
                 driven.close();
                 if (!ended && !started.awaitEnd(CLOSE_MILLIS)) {
-                    log.warn("{}: entries in flight did not end", resource());
+                    log.warn("{}: timed out waiting for in-flight writes at shutdown", resource());
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

@@ -58,7 +58,7 @@ public final class MessageIds {
         if (count > MAX_RECORDS) {
             throw new InvalidBatchException(
                     ErrorCode.INVALID_BATCH,
-                    "The batch has message ids and " + count + " records; the limit is " + MAX_RECORDS
+                    "The batch has " + count + " records, but a batch with message ids may have at most " + MAX_RECORDS
                             + ". Send smaller batches.");
         }
         return new long[2 * count];
@@ -68,7 +68,7 @@ public final class MessageIds {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 

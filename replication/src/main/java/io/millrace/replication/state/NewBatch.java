@@ -31,7 +31,7 @@ public record NewBatch(
         this(partition, BatchHeader.read(bytes, bytes.position()), bytes, expectedEnd, ids, anyFirstSequence);
         if (header.sizeInBytes() != bytes.remaining()) {
             throw new IllegalArgumentException(
-                    "a batch of " + header.sizeInBytes() + " bytes in a buffer of " + bytes.remaining());
+                    "the batch has " + header.sizeInBytes() + " bytes, but its buffer has " + bytes.remaining());
         }
     }
 

@@ -14,7 +14,7 @@ public record Ownership(
         PartitionId partition, long epoch, @Nullable UUID owner, boolean paused) {
     public Ownership {
         if (epoch < 0 || (epoch == 0 && owner != null)) {
-            throw new IllegalArgumentException("epoch " + epoch + " of owner " + owner);
+            throw new IllegalArgumentException("invalid epoch " + epoch + " for owner " + owner);
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.UUID;
 public record PartitionId(UUID topic, int number) {
     public PartitionId {
         if (number < 0) {
-            throw new IllegalArgumentException("not a partition number: " + number);
+            throw new IllegalArgumentException("invalid partition number: " + number);
         }
     }
 

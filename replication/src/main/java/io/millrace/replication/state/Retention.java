@@ -22,8 +22,8 @@ public record Retention(long millis, long bytes, long unconsumedMillis, long unc
 
     public Retention {
         if (millis <= 0 || bytes <= 0 || unconsumedMillis < 0 || unconsumedBytes < 0) {
-            throw new IllegalArgumentException("No limits of retention: " + millis + " ms, " + bytes + " bytes, "
-                    + unconsumedMillis + " ms and " + unconsumedBytes + " bytes of what is not consumed");
+            throw new IllegalArgumentException("Invalid retention limits: " + millis + " ms, " + bytes + " bytes, "
+                    + unconsumedMillis + " ms and " + unconsumedBytes + " bytes for unconsumed records");
         }
     }
 

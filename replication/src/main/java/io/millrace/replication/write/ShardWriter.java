@@ -115,7 +115,7 @@ public final class ShardWriter {
             request.fail(Fault.of(
                     ErrorCode.INVALID_REQUEST,
                     request.resource(),
-                    "the request is too large for one entry",
+                    "the request is too large for one Raft log entry",
                     new Fault.LimitHit("shard.command.bytes", EntryAssembler.MAX_HEADER_BYTES, request.headerBytes())));
             return;
         }
@@ -179,16 +179,18 @@ public final class ShardWriter {
                 }
             }
         } catch (InterruptedException e) {
-            abandon("the writer of the shard was interrupted", e);
+            abandon("the shard's writer thread was interrupted", e);
         } catch (RuntimeException | Error e) {
-            abandon("the writer of the shard failed", e);
+            abandon("the shard's writer thread failed", e);
         }
     }
 
     private void expire() {
         for (WriteRequest request : queue.expired(nanoTime.getAsLong())) {
             request.fail(Fault.of(
-                    ErrorCode.DEADLINE_EXCEEDED, request.resource(), "the deadline passed before it was proposed"));
+                    ErrorCode.DEADLINE_EXCEEDED,
+                    request.resource(),
+                    "the request timed out in the shard's write queue"));
         }
     }
 
@@ -216,7 +218,7 @@ public final class ShardWriter {
     }
 
     private static Fault unknownOutcome(WriteRequest request) {
-        return Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, request.resource(), "the proposal was lost from sight");
+        return Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, request.resource(), "the outcome of the write is unknown");
     }
 
     /** Makes one decision: propose, or wait for what is missing. */
@@ -280,8 +282,11 @@ public final class ShardWriter {
 
     private Fault notLeading(Leadership leadership) {
         return leadership.leaderId() == null
-                ? Fault.of(ErrorCode.SHARD_UNAVAILABLE, resource, "the shard has no leader now")
-                : Fault.of(ErrorCode.NOT_LEADER, resource, "broker " + leadership.leaderId() + " leads the shard");
+                ? Fault.of(ErrorCode.SHARD_UNAVAILABLE, resource, "the shard currently has no leader")
+                : Fault.of(
+                        ErrorCode.NOT_LEADER,
+                        resource,
+                        "broker " + leadership.leaderId() + " is the leader of the shard");
     }
 
     /** Begins a new term: all committed entries of earlier terms are applied. */
@@ -405,7 +410,7 @@ public final class ShardWriter {
             entry.requests().forEach(request -> request.fail(fault));
             return;
         }
-        log.warn("{}: the outcome of an entry is unknown: {}", resource, fault.message());
+        log.warn("{}: the outcome of a write is unknown: {}", resource, fault.message());
         if (current) {
             entered(entry);
         }
@@ -424,7 +429,7 @@ public final class ShardWriter {
         if (cause instanceof FaultException known) {
             return known.fault();
         }
-        log.error("{}: a proposal failed in an unexpected way", resource, cause);
-        return Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, "the proposal failed: " + cause);
+        log.error("{}: unexpected error while replicating a write", resource, cause);
+        return Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, "the write failed: " + cause);
     }
 }

@@ -92,7 +92,7 @@ final class WriteQueue implements EntryAssembler.Requests {
         return Fault.of(
                 ErrorCode.OVERLOADED,
                 request.resource(),
-                "too much waits for the shard; try again after a pause",
+                "the shard's write queue is full; retry later",
                 new Fault.LimitHit(limit, most, actual));
     }
 

@@ -107,7 +107,7 @@ class CallTransportTest {
         assertThatThrownBy(waiting::get)
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(IOException.class)
-                .hasMessageContaining("the connection ended");
+                .hasMessageContaining("the connection was closed");
         assertThatThrownBy(() -> caller.call(1, HOST, port, 1, new byte[0]).get())
                 .hasCauseInstanceOf(IOException.class)
                 .hasMessageContaining("cannot connect to " + HOST + ":" + port);

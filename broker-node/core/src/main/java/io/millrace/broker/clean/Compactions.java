@@ -105,7 +105,7 @@ public final class Compactions implements AutoCloseable {
             }
         } catch (RuntimeException e) {
             // An exception that escapes would end compaction for good.
-            LOG.error("Compaction failed; it is tried again", e);
+            LOG.error("Compaction failed; will retry", e);
         }
     }
 
@@ -140,8 +140,7 @@ public final class Compactions implements AutoCloseable {
             } while (round.more() && !thread.isShutdown());
             if (round.damaged() > 0) {
                 LOG.warn(
-                        "{} is not compacted to its end: {} extents cannot be read, here or elsewhere; tried again in"
-                                + " {}",
+                        "Compaction of {} is incomplete: {} extents cannot be read from any replica; will retry in {}",
                         resource,
                         round.damaged(),
                         AFTER_DAMAGE);
@@ -150,9 +149,9 @@ public final class Compactions implements AutoCloseable {
         } catch (FaultException e) {
             // The next leader continues. Where the outcome is unknown, the partition is read again.
             if (e.fault().effect() == Effect.NOT_WRITTEN) {
-                LOG.debug("{} could not be compacted now: {}", resource, e.fault());
+                LOG.debug("Failed to compact {}: {}", resource, e.fault());
             } else {
-                LOG.info("{} could not be compacted now, and is tried again: {}", resource, e.fault());
+                LOG.info("Failed to compact {}; will retry: {}", resource, e.fault());
             }
         } finally {
             busy = 0;
@@ -189,7 +188,7 @@ public final class Compactions implements AutoCloseable {
         thread.shutdownNow();
         try {
             if (!thread.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("A compaction still runs after {}", CLOSE_TIMEOUT);
+                LOG.warn("Compaction did not stop within {}", CLOSE_TIMEOUT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

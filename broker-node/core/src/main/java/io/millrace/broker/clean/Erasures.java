@@ -161,7 +161,7 @@ public record Erasures(
             throw Fault.unknown(
                             ErrorCode.CANCELLED,
                             topic.resource(),
-                            "The erasure was cut off. What is erased stays erased; begin it again for the rest.")
+                            "The erasure was interrupted. Records that were already erased remain erased; run it again to erase the rest.")
                     .asException();
         }
     }
@@ -237,7 +237,7 @@ public record Erasures(
             for (Replica each : missing) {
                 all.add(
                         each.problem().isEmpty()
-                                ? new Replica(each.broker(), each.shard(), 0, "is still at work")
+                                ? new Replica(each.broker(), each.shard(), 0, "the erasure is still in progress")
                                 : each);
             }
             return all;
@@ -292,7 +292,7 @@ public record Erasures(
                         seat.broker(),
                         seat.shard(),
                         0,
-                        "does not answer; it erases when it is back ("
+                        "the broker is unreachable and will erase the records when it is back online ("
                                 + e.fault().message() + ")");
             }
         }
@@ -303,7 +303,8 @@ public record Erasures(
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new FaultException(
-                        Fault.unknown(ErrorCode.CANCELLED, topic.resource(), "The wait for the replicas was cut off."),
+                        Fault.unknown(
+                                ErrorCode.CANCELLED, topic.resource(), "Interrupted while waiting for the replicas."),
                         e);
             }
         }

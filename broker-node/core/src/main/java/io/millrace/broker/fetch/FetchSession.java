@@ -285,8 +285,9 @@ public final class FetchSession {
             throw Fault.of(
                             ErrorCode.FENCED,
                             place.resource(),
-                            "The partition belongs to owner epoch " + position.ownerEpoch() + " of group "
-                                    + fence.group() + "; this reader has epoch " + fence.ownerEpoch() + ".",
+                            "This consumer is fenced: the partition has been claimed with owner epoch "
+                                    + position.ownerEpoch() + " in group " + fence.group()
+                                    + ", but this consumer has epoch " + fence.ownerEpoch() + ".",
                             new Fault.Owner(
                                     position.ownerEpoch(),
                                     position.owner() == null

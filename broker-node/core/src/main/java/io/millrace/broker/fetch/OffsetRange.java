@@ -12,11 +12,12 @@ final class OffsetRange {
     static Fault fault(Place place, long offset, PartitionStatus status) {
         boolean isBelow = offset >= 0 && offset < status.logStart();
         String why = offset < 0
-                ? "Offsets begin at 0; " + offset + " was asked for."
+                ? "Offset " + offset + " is invalid: offsets start at 0."
                 : isBelow
-                        ? "The offsets " + offset + " to " + (status.logStart() - 1)
-                                + " are not kept any more. Continue at " + status.logStart() + ", or choose a start."
-                        : "Offset " + offset + " is above the end " + status.logEnd() + ".";
+                        ? "Offsets " + offset + " to " + (status.logStart() - 1)
+                                + " are no longer retained. Continue at offset " + status.logStart()
+                                + ", or choose another start position."
+                        : "Offset " + offset + " is beyond the log end offset " + status.logEnd() + ".";
         return Fault.of(
                 ErrorCode.OFFSET_OUT_OF_RANGE,
                 place.resource(),

@@ -235,7 +235,7 @@ public record Appends(
                     throw Fault.of(
                                     ErrorCode.DEADLINE_EXCEEDED,
                                     received.place().resource(),
-                                    "The deadline passed while the batch waited for validation. Send it again.")
+                                    "The request timed out while the batch was waiting for validation. Retry it.")
                             .asException();
                 }
                 return checkRecords(received, config, header, limits);
@@ -275,7 +275,8 @@ public record Appends(
                 && BatchReader.memoryBytes(batch, batch.position(), allowed) > SNAPPY_READER_BYTES) {
             throw new InvalidBatchException(
                     ErrorCode.BATCH_EXPANDS_TOO_FAR,
-                    "A snappy block needs more than " + SNAPPY_READER_BYTES + " bytes, an eighth of the broker's heap");
+                    "Decompressing a snappy block needs more than " + SNAPPY_READER_BYTES
+                            + " bytes (one eighth of the broker's heap)");
         }
         Timestamps timestamps = BatchValidator.verifyRecords(batch, header, allowed);
         if (config.timestamps() == TopicConfig.Timestamps.LOG_APPEND_TIME) {
@@ -323,7 +324,7 @@ public record Appends(
             return new FaultException(Waiting.faultOf(cause, resource), cause);
         }
         String advice = invalid.code() == ErrorCode.BATCH_EXPANDS_TOO_FAR
-                ? ". Readers could not decode the batch. Send smaller batches or records, or do not compress them."
+                ? ". Consumers would be unable to decompress the batch. Send smaller batches or records, or do not compress them."
                 : "";
         return new FaultException(Fault.of(invalid.code(), resource, invalid.getMessage() + advice), invalid);
     }

@@ -54,8 +54,8 @@ public final class DiskSpace {
                         ErrorCode.STORAGE_FULL,
                         resource,
                         "The disk of broker " + node + " has " + Math.max(0, left.get() + reserveBytes)
-                                + " bytes left, of which " + reserveBytes
-                                + " are a reserve (storage.disk-reserve). Reads continue; appends resume when there is"
+                                + " bytes free, of which " + reserveBytes
+                                + " are reserved (storage.disk-reserve). Reads continue; appends resume when there is"
                                 + " space.",
                         new Fault.LimitHit(
                                 "storage.disk-reserve", reserveBytes, Math.max(0, left.get() + reserveBytes)))
@@ -75,9 +75,9 @@ public final class DiskSpace {
             isFull = refuses;
             if (refuses) {
                 LOG.error(
-                        "The disk is full (reserve {} bytes): appends are refused until there is space", reserveBytes);
+                        "The disk is full (reserve {} bytes): rejecting writes until space is available", reserveBytes);
             } else {
-                LOG.info("There is space on the disk again: appends resume");
+                LOG.info("Disk space is available again; accepting writes");
             }
         }
     }

@@ -58,7 +58,10 @@ final class JointLayout {
         for (int i = 0; i < request.records().size(); i++) {
             Integer found = router.partition(request.records().get(i));
             if (found == null && open.isEmpty()) {
-                throw apart(topic.resource(), "no partition of " + topic.name() + " lies where " + shards + " lie");
+                throw apart(
+                        topic.resource(),
+                        "no partition of " + topic.name() + " is in the same shard as the rest of the request, "
+                                + shards);
             }
             int partition = found == null ? open.get(Math.floorMod(turn, open.size())) : found;
             add(topic, partition);
@@ -69,7 +72,7 @@ final class JointLayout {
                 throw Fault.of(
                                 ErrorCode.INVALID_REQUEST,
                                 Topic.resource(topic.name(), partition),
-                                "There is an expected end for this partition, but no record.")
+                                "The request has an expected end offset for this partition, but no records for it.")
                         .asException();
             }
         }
@@ -90,11 +93,11 @@ final class JointLayout {
 
     private void check() {
         if (shards.isEmpty()) {
-            throw Fault.of(ErrorCode.INVALID_REQUEST, "", "There is nothing in the request.")
+            throw Fault.of(ErrorCode.INVALID_REQUEST, "", "The request is empty.")
                     .asException();
         }
         if (shards.size() > 1) {
-            throw apart("topic/" + request.topic(), "these lie in several: " + shards);
+            throw apart("topic/" + request.topic(), "this request spans several: " + shards);
         }
     }
 
@@ -102,8 +105,9 @@ final class JointLayout {
         return Fault.of(
                         ErrorCode.DIFFERENT_SHARDS,
                         resource,
-                        "What is stored as one lies in one shard, but " + what
-                                + ". Send a request for each shard, or create the one topic beside the other: then records of one key lie together.")
+                        "An atomic write must stay within one shard, but " + what
+                                + ". Send one request for each shard, or colocate the topics when you create them, so that"
+                                + " records with the same key are in the same shard.")
                 .asException();
     }
 

@@ -28,7 +28,7 @@ public record NumberedRequest(long producerId, int sequence) {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(producer.getBytes(StandardCharsets.UTF_8));
             return Producer.FIRST_NAMED | (ByteBuffer.wrap(hash).getLong() >>> 2);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 }

@@ -36,7 +36,9 @@ final class PlainBatch {
         Long timestamp = record.timestampMillis();
         if (timestamp != null && timestamp < 0) {
             return Fault.of(
-                    ErrorCode.INVALID_REQUEST, place.resource(), "A timestamp is not negative: " + timestamp + ".");
+                    ErrorCode.INVALID_REQUEST,
+                    place.resource(),
+                    "The timestamp must not be negative: " + timestamp + ".");
         }
         long bytes = BatchHeader.SIZE + bytes(record);
         return bytes <= maxBytes ? null : tooLarge("The record needs a batch of " + bytes, bytes);
@@ -50,8 +52,8 @@ final class PlainBatch {
     Fault full(Plain record) {
         long bytes = builder.estimatedSize() + bytes(record);
         return tooLarge(
-                "What a numbered request, or one with conditions, has for one partition is one batch; this needs "
-                        + bytes,
+                "In a request with a sequence number or conditions, the records for one partition must fit"
+                        + " into one batch. They need " + bytes,
                 bytes);
     }
 

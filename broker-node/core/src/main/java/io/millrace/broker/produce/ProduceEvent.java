@@ -16,7 +16,7 @@ import jdk.jfr.StackTrace;
 @Name("millrace.Produce")
 @Label("Produce")
 @Category("Millrace")
-@Description("From the arrival of a batch at its leader to its acknowledgement")
+@Description("Time from the arrival of a batch at its leader to its acknowledgement")
 @StackTrace(false)
 final class ProduceEvent extends Event {
     @Label("Partition")

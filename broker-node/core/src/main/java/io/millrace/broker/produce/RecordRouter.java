@@ -35,7 +35,7 @@ final class RecordRouter {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
                             topic.resource(),
-                            "Producers of this topic name the partition themselves (placement CLIENT).")
+                            "This topic requires producers to specify the partition (placement CLIENT).")
                     .asException();
         }
         // Two messages with the same id and no key need the same partition, so that the second is detected as a

@@ -80,7 +80,7 @@ public record ValidationThreads(Executor small, Executor medium, Executor large)
                             ErrorCode.OVERLOADED,
                             "broker",
                             "The batch could not be validated, because the broker is stopping or too many batches"
-                                    + " are waiting. Send it again.")
+                                    + " are waiting. Retry later.")
                     .asException());
         }
     }

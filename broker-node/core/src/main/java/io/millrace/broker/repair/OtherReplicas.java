@@ -15,7 +15,7 @@ public interface OtherReplicas {
 
         @Override
         public ByteBuffer bytes(int broker, int shard, DamagedExtent extent, long deadlineNanos) {
-            throw new IllegalStateException("there is no broker " + broker);
+            throw new IllegalStateException("unknown broker " + broker);
         }
     };
 

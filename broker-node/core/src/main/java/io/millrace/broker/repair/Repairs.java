@@ -116,7 +116,7 @@ public final class Repairs implements AutoCloseable {
             }
         } catch (RuntimeException e) {
             // An exception that escapes would end the repairs for good.
-            LOG.warn("Damage in shard {} could not be repaired; it is tried again", shard.id(), e);
+            LOG.warn("Failed to repair corrupt data in shard {}; will retry", shard.id(), e);
         }
     }
 
@@ -177,14 +177,15 @@ public final class Repairs implements AutoCloseable {
                     return bytes;
                 }
                 LOG.error(
-                        "Broker {} gave other bytes for offsets {} to {} of partition {} than fit: the replicas differ",
+                        "Broker {} returned data for offsets {} to {} of partition {} that does not match the local"
+                                + " index: the replicas have diverged",
                         broker,
                         extent.row().baseOffset(),
                         extent.row().lastOffset(),
                         extent.partition());
             } catch (FaultException e) {
                 isCertain &= !e.fault().code().isRetryable();
-                LOG.debug("Broker {} does not have {}: {}", broker, extent, e.fault());
+                LOG.debug("Broker {} could not provide {}: {}", broker, extent, e.fault());
             }
         }
         failed(Key.of(shard, extent), isCertain);
@@ -208,7 +209,7 @@ public final class Repairs implements AutoCloseable {
         try {
             thread.join(CLOSE_MILLIS);
             if (thread.isAlive()) {
-                LOG.warn("A repair still runs");
+                LOG.warn("A repair is still running at shutdown");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

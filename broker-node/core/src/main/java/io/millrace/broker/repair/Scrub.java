@@ -103,16 +103,16 @@ public final class Scrub implements AutoCloseable {
                 isWhole &= read(shard);
             } catch (FaultException e) {
                 // The shard itself reports why it does not serve.
-                LOG.debug("Shard {} could not be scrubbed: {}", shard.id(), e.fault());
+                LOG.debug("Failed to scrub shard {}: {}", shard.id(), e.fault());
             } catch (RuntimeException e) {
                 // An exception that escapes would end the scrub for good.
-                LOG.warn("Shard {} could not be scrubbed; the next pass tries again", shard.id(), e);
+                LOG.warn("Failed to scrub shard {}; will retry in the next pass", shard.id(), e);
             }
         }
         if (isWhole) {
             passes.incrementAndGet();
             lastPassMillis = wallClock.millis();
-            LOG.info("Scrubbed {} bytes of {} shards", bytes.get() - before, open.size());
+            LOG.info("Scrubbed {} bytes in {} shards", bytes.get() - before, open.size());
         }
     }
 

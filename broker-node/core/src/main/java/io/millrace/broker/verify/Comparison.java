@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Comparison(Function<UUID, String> topicName) {
     /** A problem: the replica computed its checksums at another entry. */
-    static final String ELSEWHERE = "was looked at elsewhere in the log; try again";
+    static final String ELSEWHERE = "computed its checksums at a different log position; retry the verification";
 
     private static final Comparator<PartitionId> BY_ID =
             Comparator.comparing(PartitionId::topic).thenComparingInt(PartitionId::number);
@@ -87,7 +87,7 @@ record Comparison(Function<UUID, String> topicName) {
             return ELSEWHERE;
         }
         boolean isRead = answer.sums().keySet().stream().allMatch(id -> isRead(answer, id));
-        return deep && !isRead && answer.damaged().isEmpty() ? "was not read as a whole; try again" : "";
+        return deep && !isRead && answer.damaged().isEmpty() ? "was not read completely; retry the verification" : "";
     }
 
     private List<PartitionDifference> differences(List<ReplicaAnswer> compared) {
@@ -140,7 +140,7 @@ record Comparison(Function<UUID, String> topicName) {
                                     .build());
         }
         if (appended.size() > 1) {
-            return "The replicas do not hold the same offsets.";
+            return "The replicas have different offset ranges.";
         }
         // A replica whose checksum begins at another offset cannot be compared.
         Map<Long, Long> checksums = new HashMap<>();
@@ -149,7 +149,7 @@ record Comparison(Function<UUID, String> topicName) {
                 Long other =
                         checksums.put(each.sum().getChecksumFrom(), each.sum().getChecksum());
                 if (other != null && other != each.sum().getChecksum()) {
-                    return "The replicas were given different records.";
+                    return "Different records were appended to the replicas.";
                 }
             }
         }
@@ -167,7 +167,7 @@ record Comparison(Function<UUID, String> topicName) {
             if (each.stored().getReplacements() == 0
                     && coversWhatIsStored(each.sum())
                     && each.sum().getChecksum() != each.stored().getChecksum()) {
-                return "What is stored is not what was appended.";
+                return "The stored records do not match the checksum of the appended records.";
             }
         }
         return isDifferent ? "The replicas store different records." : null;

@@ -59,7 +59,7 @@ public final class ReplicaCheck {
             throw Fault.of(
                             ErrorCode.OVERLOADED,
                             resource,
-                            "The broker reads its replicas for " + DEEP_AT_ONCE + " others already. Try again later.")
+                            "The broker is already running " + DEEP_AT_ONCE + " deep verifications. Retry later.")
                     .asException();
         }
         // Records that expire while replicas are read would make the replicas differ.

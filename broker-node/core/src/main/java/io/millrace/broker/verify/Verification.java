@@ -105,7 +105,7 @@ public final class Verification {
             throw Fault.of(
                             ErrorCode.OVERLOADED,
                             "",
-                            RUNS_AT_ONCE + " verifications run already at this broker. Try again later.")
+                            "The broker is already running " + RUNS_AT_ONCE + " verifications. Retry later.")
                     .asException();
         }
         try {

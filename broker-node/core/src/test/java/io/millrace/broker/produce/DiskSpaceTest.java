@@ -22,7 +22,7 @@ final class DiskSpaceTest {
             throw new AssertionError("not refused");
         }
         assertThat(fault.code()).isEqualTo(ErrorCode.STORAGE_FULL);
-        assertThat(fault.message()).contains("broker 7", "400 bytes left");
+        assertThat(fault.message()).contains("broker 7", "400 bytes free");
         assertThat(fault.detail()).isEqualTo(new Fault.LimitHit("storage.disk-reserve", 400, 400));
         assertThat(space.isFull()).isTrue();
     }

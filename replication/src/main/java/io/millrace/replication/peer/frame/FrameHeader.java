@@ -77,11 +77,12 @@ public record FrameHeader(FrameKind kind, int length, long request, int shard, i
         FrameHeader header = new FrameHeader(
                 kindOf(first), in.readInt(), in.readLong(), in.readInt(), in.readInt(), in.readLong(), in.readLong());
         if (in.readInt() != expected) {
-            throw new WireException("a frame header without its CRC");
+            throw new WireException("CRC mismatch in a frame header");
         }
         int most = header.kind.carriesPayload() ? maxPayload : 0;
         if (header.length < 0 || header.length > most) {
-            throw new WireException(header.kind + " of " + header.length + " bytes, at most " + most + " are taken");
+            throw new WireException(
+                    header.kind + " frame of " + header.length + " bytes exceeds the maximum of " + most);
         }
         return header;
     }
@@ -89,7 +90,7 @@ public record FrameHeader(FrameKind kind, int length, long request, int shard, i
     private static FrameKind kindOf(int first) throws WireException {
         FrameKind kind = FrameKind.of(first >>> 24);
         if (kind == null || (first & 0xffffff) != 0) {
-            throw new WireException("a frame of unknown kind " + Integer.toHexString(first));
+            throw new WireException("unknown frame type " + Integer.toHexString(first));
         }
         return kind;
     }

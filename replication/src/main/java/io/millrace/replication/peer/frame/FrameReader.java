@@ -182,7 +182,8 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         } catch (OutOfMemoryError e) {
             current = null;
             budget.release(read.length());
-            throw new WireException("no direct memory for a payload of " + read.length() + " bytes: " + e.getMessage());
+            throw new WireException(
+                    "not enough direct memory for a payload of " + read.length() + " bytes: " + e.getMessage());
         }
         grown(context);
     }
@@ -191,7 +192,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         ByteBuf buffer = payload;
         FrameHeader read = current;
         if (buffer == null || read == null) {
-            throw new IllegalStateException("no payload is open on " + context.channel());
+            throw new IllegalStateException("no payload is being received on " + context.channel());
         }
         int end = buffer.writerIndex();
         if (end > checked) {

@@ -39,7 +39,7 @@ public final class PayloadBuffers {
         try {
             buffer = exactly(length);
         } catch (OutOfMemoryError e) {
-            log.warn("no direct memory to send payload {} of {} bytes: {}", id, length, e.getMessage());
+            log.warn("Not enough direct memory to send payload {} of {} bytes: {}", id, length, e.getMessage());
             return null;
         }
         boolean copied = false;

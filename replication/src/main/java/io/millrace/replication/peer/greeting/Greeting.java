@@ -81,17 +81,18 @@ final class Greeting extends ChannelInboundHandlerAdapter {
                 + found.clusterId();
         HelloRefusal refusal = found.refusal();
         if (refusal != null) {
-            throw new RefusedException(refusal, who + " refuses this broker");
+            throw new RefusedException(refusal, who + " rejected the connection from this broker");
         }
         if (!found.clusterId().equals(hello.clusterId())) {
-            throw new RefusedException(HelloRefusal.WRONG_CLUSTER, who + " answers");
+            throw new RefusedException(HelloRefusal.WRONG_CLUSTER, "unexpectedly reached " + who);
         }
         if (found.brokerId() != hello.expectedBroker()) {
-            throw new RefusedException(HelloRefusal.WRONG_BROKER, who + " answers");
+            throw new RefusedException(HelloRefusal.WRONG_BROKER, "unexpectedly reached " + who);
         }
         if (!peer.expects(found.incarnation())) {
             throw new RefusedException(
-                    HelloRefusal.WRONG_INCARNATION, who + " answers, expected is " + peer.incarnation());
+                    HelloRefusal.WRONG_INCARNATION,
+                    "reached " + who + ", but expected incarnation " + peer.incarnation());
         }
     }
 

@@ -35,12 +35,13 @@ public record Hello(UUID clusterId, int brokerId, int incarnation, int expectedB
     static void checkPrefix(ByteBuf in) throws RefusedException {
         int start = in.readerIndex();
         if (in.readableBytes() >= Long.BYTES && in.getLong(start) != MAGIC) {
-            throw new RefusedException(HelloRefusal.NOT_A_PEER, "no greeting of a peer stream");
+            throw new RefusedException(HelloRefusal.NOT_A_PEER, "invalid handshake request");
         }
         if (in.readableBytes() >= PREFIX && in.getInt(start + Long.BYTES) != VERSION) {
             throw new RefusedException(
                     HelloRefusal.UNSUPPORTED_VERSION,
-                    "protocol version " + in.getInt(start + Long.BYTES) + ", this broker speaks " + VERSION);
+                    "unsupported protocol version " + in.getInt(start + Long.BYTES) + "; this broker uses version "
+                            + VERSION);
         }
     }
 
@@ -50,7 +51,7 @@ public record Hello(UUID clusterId, int brokerId, int incarnation, int expectedB
         in.skipBytes(PREFIX);
         Hello hello = new Hello(new UUID(in.readLong(), in.readLong()), in.readInt(), in.readInt(), in.readInt());
         if (in.readInt() != expected) {
-            throw new RefusedException(HelloRefusal.NOT_A_PEER, "a greeting without its CRC");
+            throw new RefusedException(HelloRefusal.NOT_A_PEER, "CRC mismatch in the handshake request");
         }
         return hello;
     }

@@ -37,7 +37,7 @@ public record HelloAnswer(
     static HelloAnswer read(ByteBuf in) throws RefusedException {
         int expected = Hello.crcOf(in, in.readerIndex());
         if (in.readLong() != Hello.MAGIC) {
-            throw new RefusedException(HelloRefusal.NOT_A_PEER, "no answer of a peer stream");
+            throw new RefusedException(HelloRefusal.NOT_A_PEER, "invalid handshake response");
         }
         int version = in.readInt();
         UUID clusterId = new UUID(in.readLong(), in.readLong());
@@ -45,14 +45,15 @@ public record HelloAnswer(
         int incarnation = in.readInt();
         int code = in.readInt();
         if (in.readInt() != expected) {
-            throw new RefusedException(HelloRefusal.NOT_A_PEER, "an answer without its CRC");
+            throw new RefusedException(HelloRefusal.NOT_A_PEER, "CRC mismatch in the handshake response");
         }
         HelloRefusal refusal = HelloRefusal.of(code);
         boolean unknownCode = code != 0 && refusal == null;
         boolean takenByAnother = code == 0 && version != Hello.VERSION;
         if (unknownCode || takenByAnother) {
             throw new RefusedException(
-                    HelloRefusal.UNSUPPORTED_VERSION, "the peer speaks version " + version + ", its code is " + code);
+                    HelloRefusal.UNSUPPORTED_VERSION,
+                    "the other broker uses protocol version " + version + " and responded with code " + code);
         }
         return new HelloAnswer(clusterId, brokerId, incarnation, refusal);
     }

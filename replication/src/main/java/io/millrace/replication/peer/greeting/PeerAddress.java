@@ -10,10 +10,10 @@ public record PeerAddress(String host, int port, int incarnation) {
 
     public PeerAddress {
         if (host.isBlank()) {
-            throw new IllegalArgumentException("a peer needs a host");
+            throw new IllegalArgumentException("the host of a peer must not be empty");
         }
         if (port < 1 || port > 65_535) {
-            throw new IllegalArgumentException("no port: " + port);
+            throw new IllegalArgumentException("invalid port: " + port);
         }
     }
 

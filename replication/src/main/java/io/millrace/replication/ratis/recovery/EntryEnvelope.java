@@ -26,7 +26,8 @@ public record EntryEnvelope(long term, long seq, boolean hasPayload, int payload
 
     public EntryEnvelope {
         if (payloadLength < 0 || (!hasPayload && (payloadLength != 0 || payloadCrc != 0))) {
-            throw new IllegalArgumentException("payload " + hasPayload + " of " + payloadLength + " bytes");
+            throw new IllegalArgumentException(
+                    "payload length " + payloadLength + " is inconsistent with hasPayload=" + hasPayload);
         }
     }
 
@@ -45,16 +46,19 @@ public record EntryEnvelope(long term, long seq, boolean hasPayload, int payload
     public static EntryEnvelope decode(ByteBuffer bytes) {
         ByteBuffer in = bytes.duplicate();
         if (in.remaining() < PREFIX_BYTES) {
-            throw new StorageException(Kind.CORRUPT, "a Raft entry of " + in.remaining() + " bytes has no envelope");
+            throw new StorageException(
+                    Kind.CORRUPT, "a Raft entry of " + in.remaining() + " bytes is too short for its header");
         }
         int format = Byte.toUnsignedInt(in.get());
         int flags = Byte.toUnsignedInt(in.get());
         if (format == 0) {
-            throw new StorageException(Kind.CORRUPT, "a Raft entry's envelope has format 0");
+            throw new StorageException(Kind.CORRUPT, "a Raft entry has the invalid format 0");
         }
         if (format > FORMAT || (flags & ~HAS_PAYLOAD) != 0) {
             throw new StorageException(
-                    Kind.NEWER_FORMAT, "a Raft entry has format " + format + " and flags " + flags + "; known is 1");
+                    Kind.NEWER_FORMAT,
+                    "a Raft entry has format " + format + " and flags " + flags
+                            + "; this version supports only format 1");
         }
         long term = in.getLong();
         long seq = in.getLong();
@@ -62,7 +66,8 @@ public record EntryEnvelope(long term, long seq, boolean hasPayload, int payload
         int payloadCrc = in.getInt();
         boolean hasPayload = flags == HAS_PAYLOAD;
         if (payloadLength < 0 || (!hasPayload && (payloadLength != 0 || payloadCrc != 0))) {
-            throw new StorageException(Kind.CORRUPT, "a Raft entry's envelope contradicts itself about its payload");
+            throw new StorageException(
+                    Kind.CORRUPT, "the payload fields in the header of a Raft entry are inconsistent");
         }
         byte[] body = new byte[in.remaining()];
         in.get(body);

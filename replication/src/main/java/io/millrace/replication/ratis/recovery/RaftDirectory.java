@@ -119,7 +119,7 @@ public final class RaftDirectory implements RaftFiles {
         try {
             return Long.parseLong(readMeta(current).getProperty(TERM, "-1"));
         } catch (IllegalArgumentException e) {
-            throw new StorageException(Kind.CORRUPT, current.resolve(META_FILE) + " is damaged", e);
+            throw new StorageException(Kind.CORRUPT, current.resolve(META_FILE) + " is corrupt", e);
         }
     }
 

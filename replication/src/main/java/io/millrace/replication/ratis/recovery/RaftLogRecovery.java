@@ -123,7 +123,11 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
                 long last = names.get(i + 1).first() - 1;
                 Path renamed = RaftLogFile.closedPath(directory, each.first(), last);
                 Files.move(each.path(), renamed);
-                log.warn("{}: gave segment {} of the Raft log its name back: {}", name, each.path(), renamed);
+                log.warn(
+                        "{}: completed the interrupted rename of Raft log segment {} to {}",
+                        name,
+                        each.path(),
+                        renamed);
                 each = new Name(renamed, each.first(), last);
             }
             closed.add(each);
@@ -150,8 +154,8 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
         }
         long torn = Files.size(newest.path()) - newest.validBytes();
         log.warn(
-                "{}: cut {} bytes behind entry {} off {}: its last header was torn when the process or the machine"
-                        + " stopped",
+                "{}: truncated {} bytes after entry {} in {}: the last entry was only partially written when the"
+                        + " process or the machine stopped",
                 name,
                 torn,
                 newest.lastValid(),
@@ -163,7 +167,8 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
     private void check(List<RaftLogFile> files) throws IOException {
         long next = files.get(0).first();
         if (next > applied.raftIndex() + 1) {
-            throw corrupt("the Raft log begins at entry " + next + ", the index ends at " + applied.raftIndex());
+            throw corrupt(
+                    "the Raft log begins at entry " + next + ", but the index ends at entry " + applied.raftIndex());
         }
         for (int i = 0; i < files.size(); i++) {
             RaftLogFile file = files.get(i);
@@ -172,16 +177,16 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
                 throw corrupt("entries " + next + " to " + (file.first() - 1) + " of the Raft log are missing");
             }
             if (file.damage() == Damage.DAMAGED || (file.damage() == Damage.TORN && !newest)) {
-                throw corrupt(file.path() + " is damaged behind entry " + file.lastValid());
+                throw corrupt(file.path() + " is corrupt after entry " + file.lastValid());
             }
             if (!file.isOpen() && file.last() != file.lastValid()) {
-                throw corrupt(file.path() + " ends at entry " + file.lastValid());
+                throw corrupt(file.path() + " is truncated after entry " + file.lastValid());
             }
             next = file.lastValid() + 1;
         }
         if (next <= applied.raftIndex()) {
-            throw corrupt(
-                    "the Raft log ends at entry " + (next - 1) + ", before the applied one, " + applied.raftIndex());
+            throw corrupt("the Raft log ends at entry " + (next - 1) + ", before the last applied entry "
+                    + applied.raftIndex());
         }
         checkTerm(files);
     }
@@ -191,7 +196,8 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
         long term = newestTerm(files);
         long known = RaftDirectory.knownTerm(directory);
         if (known < term) {
-            throw corrupt(directory + " knows term " + known + ", its log has entries of term " + term);
+            throw corrupt("the term file in " + directory + " has term " + known + ", but the log has entries of term "
+                    + term);
         }
     }
 
@@ -210,10 +216,7 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
         if (RaftDirectory.hasLostTerm(directory)) {
             long term = Math.max(applied.term(), newestTerm(files)) + SKIPPED_TERMS;
             RaftDirectory.raiseTerm(directory, term);
-            log.warn(
-                    "{}: the term file lost its content because the disk was full: the replica continues at term {}",
-                    name,
-                    term);
+            log.warn("{}: the Raft term file is empty because the disk was full; continuing with term {}", name, term);
         }
     }
 
@@ -226,17 +229,17 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
                     Frame frame = shardLog.find(entry.proto().getTerm(), index);
                     if (!payloadFits(entry.proto().getStateMachineLogEntry(), frame)) {
                         if (shardLog.damaged()) {
-                            throw corrupt("the payload of entry " + index + " is gone, and the shard log is damaged:"
-                                    + " it may have been acknowledged");
+                            throw corrupt("the payload of entry " + index + " is missing and the shard log is corrupt;"
+                                    + " the entry may have been acknowledged");
                         }
                         log.error(
-                                "{}: cut the Raft log at entry {} of term {}, {} of its entries go: its payload is {}; "
-                                        + "it was not acknowledged unless the shard log was damaged since",
+                                "{}: truncating the Raft log at entry {} of term {} ({} entries removed) because its payload is {}. "
+                                        + "The entry was not acknowledged, unless the shard log was corrupted afterwards",
                                 name,
                                 index,
                                 entry.proto().getTerm(),
                                 last - index + 1,
-                                frame == null ? "missing" : "another, " + frame);
+                                frame == null ? "missing" : "different (" + frame + ")");
                         return index - 1;
                     }
                 }

@@ -83,7 +83,7 @@ final class GroupLane {
         try {
             thread.execute(() -> ask(question, answer));
         } catch (RejectedExecutionException e) {
-            answer.completeExceptionally(new CallRefusedException("the replica is closed, or has too much to do"));
+            answer.completeExceptionally(new CallRefusedException("the replica is closed or overloaded"));
         }
         if (closed) {
             failAll(); // closed after the caller's check and before this call

@@ -114,7 +114,7 @@ public final class RaftPort implements CallHandler {
                 return lane(isFrom, snapshot.getServerRequest(), true)
                         .inOrder(() -> done(taking.installSnapshot(snapshot).toByteArray()));
             }
-            return refused("unknown call " + kind);
+            return refused("unknown request type " + kind);
         } catch (InvalidProtocolBufferException e) {
             return refused("not a Raft message: " + e.getMessage());
         } catch (CallRefusedException e) {
@@ -125,7 +125,8 @@ public final class RaftPort implements CallHandler {
     private RaftServer server(RaftRpcRequestProto request) throws CallRefusedException {
         RaftServer found = servers.get(request.getReplyId());
         if (found == null) {
-            throw new CallRefusedException("this is not " + request.getReplyId().toStringUtf8());
+            throw new CallRefusedException("the request is addressed to another broker, "
+                    + request.getReplyId().toStringUtf8());
         }
         return found;
     }
@@ -137,14 +138,15 @@ public final class RaftPort implements CallHandler {
             throw new CallRefusedException("the replica is closed");
         }
         if (!replica.peer().equals(request.getReplyId())) {
-            throw new CallRefusedException("this is " + replica.peer().toStringUtf8() + ", not "
-                    + request.getReplyId().toStringUtf8());
+            throw new CallRefusedException(
+                    "the request reached " + replica.peer().toStringUtf8() + ", but is addressed to "
+                            + request.getReplyId().toStringUtf8());
         }
         if (bringsLog && !replica.lane().isStarted()) {
-            throw new CallRefusedException("the group has not started");
+            throw new CallRefusedException("the Raft group has not started");
         }
         if (!isFrom.test(caller(request))) {
-            throw new CallRefusedException("the certificate of the caller is not that of "
+            throw new CallRefusedException("the caller's certificate does not belong to "
                     + request.getRequestorId().toStringUtf8());
         }
         return replica.lane();

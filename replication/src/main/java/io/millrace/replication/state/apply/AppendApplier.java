@@ -42,7 +42,7 @@ public final class AppendApplier {
 
     List<AppendedPart> apply(List<AppendPart> parts, @Nullable Extent payload) {
         if (parts.isEmpty() != (payload == null)) {
-            throw violation(parts.size() + " append parts, but the payload is " + payload);
+            throw violation("the entry has " + parts.size() + " batches, but its payload is " + payload);
         }
         if (payload == null) {
             return List.of();
@@ -51,7 +51,7 @@ public final class AppendApplier {
                 .mapToLong(part -> part.length() + (long) part.factsLength())
                 .sum();
         if (bytes != payload.length()) {
-            throw violation("the parts have " + bytes + " bytes, the payload is " + payload);
+            throw violation("the batches have " + bytes + " bytes, but the payload is " + payload);
         }
         List<AppendedPart> results = new ArrayList<>(parts.size());
         int position = 0;
@@ -104,7 +104,7 @@ public final class AppendApplier {
             known = PartitionRow.get(rows, part.partition());
         }
         if (known == null) {
-            throw violation("an append to partition " + part.partition() + ", which does not exist");
+            throw violation("cannot append to unknown partition " + part.partition());
         }
         return known;
     }
@@ -112,17 +112,18 @@ public final class AppendApplier {
     private void check(AppendPart part, Partition before) {
         boolean follows = part.atOffset() ? part.baseOffset() >= before.logEnd() : part.baseOffset() == before.logEnd();
         if (!follows) {
-            throw violation("base offset " + part.baseOffset() + " in partition " + before.id() + ", which ends at "
-                    + before.logEnd());
+            throw violation("unexpected base offset " + part.baseOffset() + " in partition " + before.id()
+                    + "; the log end offset is " + before.logEnd());
         }
         long epoch = before.epochBase() + context.term();
         if (part.leaderEpoch() != epoch || part.leaderEpoch() < before.leaderEpoch()) {
-            throw violation("leader epoch " + part.leaderEpoch() + " in partition " + before.id() + ", where term "
-                    + context.term() + " is epoch " + epoch + " and the last was " + before.leaderEpoch());
+            throw violation("unexpected leader epoch " + part.leaderEpoch() + " in partition " + before.id() + "; term "
+                    + context.term() + " corresponds to epoch " + epoch + ", and the previous epoch was "
+                    + before.leaderEpoch());
         }
         if (part.coordinatorEpoch() != 0 || part.isReservedKind()) {
-            throw new UnknownEntryException(
-                    "entry " + context.raftIndex() + " has a transaction, which this version does not know");
+            throw new UnknownEntryException("entry " + context.raftIndex()
+                    + " contains a transactional batch, which this version does not support");
         }
     }
 

@@ -33,7 +33,7 @@ public final class Applier {
     public interface Payload {
         /** The payload of entries without facts. */
         Payload NONE = extent -> {
-            throw new IllegalStateException("there is nothing at " + extent);
+            throw new IllegalStateException("no payload at " + extent);
         };
 
         ByteBuffer read(Extent extent);
@@ -53,7 +53,7 @@ public final class Applier {
         long last = ShardRow.timeMicros(rows);
         if (time < last) {
             throw new IllegalStateException(
-                    "shard time falls from " + last + " to " + time + " at entry " + context.raftIndex());
+                    "shard time moved backwards from " + last + " to " + time + " at entry " + context.raftIndex());
         }
         if (time > last) {
             ShardRow.putTimeMicros(rows, time);
@@ -61,7 +61,7 @@ public final class Applier {
         int ofCommands = header.payloadOfCommands();
         if (ofCommands > (payload == null ? 0 : payload.length())) {
             throw new IllegalStateException("entry " + context.raftIndex() + ": the commands have " + ofCommands
-                    + " bytes, the payload is " + payload);
+                    + " bytes, but the payload is " + payload);
         }
         int next = payload == null ? 0 : payload.length() - ofCommands;
         List<AppendedPart> parts = new AppendApplier(context, time, payloads, rows)

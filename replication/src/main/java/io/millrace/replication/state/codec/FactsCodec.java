@@ -41,13 +41,15 @@ public final class FactsCodec {
     /** @throws UnknownEntryException if there are columns that this version does not know */
     public static MessageIds decode(ByteBuffer facts) {
         if (facts.remaining() < FIXED || facts.getInt() != crc(facts)) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "the facts of a batch are damaged");
+            throw new StorageException(
+                    StorageException.Kind.CORRUPT, "the stored record metadata of a batch is corrupt");
         }
         byte mask = facts.get();
         int count = facts.getInt();
         long window = facts.getLong();
         if (mask != IDS || count < 1 || facts.remaining() != 16L * count || window < 1) {
-            throw new UnknownEntryException("facts with mask " + mask + ", which this version does not know");
+            throw new UnknownEntryException(
+                    "record metadata with field mask " + mask + " is not supported by this version");
         }
         long[] halves = new long[2 * count];
         facts.asLongBuffer().get(halves);

@@ -38,11 +38,12 @@ public final class HeaderCodec {
         try {
             parsed = UnknownFields.parse(io.millrace.internal.v1.EntryHeader.parser(), body);
         } catch (InvalidProtocolBufferException e) {
-            throw new UnknownEntryException("not an entry header: " + e.getMessage(), e);
+            throw new UnknownEntryException("invalid entry header: " + e.getMessage(), e);
         }
         io.millrace.internal.v1.EntryHeader in = parsed.message();
         if (in.getFormat() != FORMAT) {
-            throw new UnknownEntryException("entry has format " + in.getFormat() + "; known is " + FORMAT);
+            throw new UnknownEntryException(
+                    "unsupported entry format " + in.getFormat() + "; this version supports format " + FORMAT);
         }
         CommandTypes.refuseUnknownFields(parsed.unknown());
         List<AppendPart> parts = new ArrayList<>(in.getPartsCount());
@@ -83,7 +84,8 @@ public final class HeaderCodec {
                 || part.getLastOffsetDelta() < 0
                 || part.getRecordCount() < 0
                 || part.getLength() <= 0) {
-            throw new UnknownEntryException("an append part that cannot be, of partition " + part.getPartition());
+            throw new UnknownEntryException(
+                    "the entry has an invalid batch header for partition " + part.getPartition());
         }
         return new AppendPart(
                 part.getPartition(),

@@ -98,6 +98,6 @@ public final class BatchReplacement {
 
     private static CommandResult unknown(int partition) {
         return new CommandResult.Refused(
-                ErrorCode.UNKNOWN_PARTITION, "there is no partition " + partition + " in this shard", null);
+                ErrorCode.UNKNOWN_PARTITION, "the shard has no partition with handle " + partition, null);
     }
 }

@@ -167,7 +167,7 @@ final class GroupCommands {
         if (nameBytes > GroupRow.MAX_NAME_BYTES) {
             return new Refused(
                     ErrorCode.INVALID_GROUP_NAME,
-                    "a group's name has at most " + GroupRow.MAX_NAME_BYTES + " bytes, not " + nameBytes,
+                    "the group name has " + nameBytes + " bytes; the maximum is " + GroupRow.MAX_NAME_BYTES,
                     null);
         }
         Group named = GroupRow.find(rows, command.name());
@@ -175,7 +175,8 @@ final class GroupCommands {
             return named.state() == Group.State.LIVE ? new GroupCreated(named, false) : notReady();
         }
         if (GroupRow.get(rows, command.group()) != null) {
-            return new Refused(ErrorCode.INVALID_REQUEST, "the group id belongs to a group of another name", null);
+            return new Refused(
+                    ErrorCode.INVALID_REQUEST, "the group id is already used by a group with a different name", null);
         }
         Group group = new Group(command.group(), command.name(), Group.Kind.MILLRACE, 0, Group.State.LIVE);
         GroupRow.put(rows, group);
@@ -284,7 +285,7 @@ final class GroupCommands {
     }
 
     private static Refused unknown() {
-        return new Refused(ErrorCode.UNKNOWN_GROUP, "there is no such group in its shard", null);
+        return new Refused(ErrorCode.UNKNOWN_GROUP, "the group does not exist", null);
     }
 
     private static Refused notReady() {
@@ -325,7 +326,8 @@ final class GroupCommands {
         if (known != null && known.generation() > command.generation()) {
             return new Refused(
                     ErrorCode.FENCED,
-                    "the group has generation " + known.generation() + ", not " + command.generation(),
+                    "generation " + command.generation() + " is stale; the group is at generation "
+                            + known.generation(),
                     null);
         }
         List<Ownership> owners = OwnershipRow.all(rows, command.group());

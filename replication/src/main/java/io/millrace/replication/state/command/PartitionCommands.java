@@ -117,7 +117,9 @@ final class PartitionCommands {
         for (NewPartition made : command.partitions()) {
             if (made.epochBase() < 0 || made.firstOffset() < 0) {
                 return new Refused(
-                        ErrorCode.INVALID_REQUEST, "epoch base and first offset of a partition are not negative", null);
+                        ErrorCode.INVALID_REQUEST,
+                        "the base leader epoch and the first offset of a partition must not be negative",
+                        null);
             }
         }
         List<Integer> handles = new ArrayList<>(command.partitions().size());
@@ -162,7 +164,7 @@ final class PartitionCommands {
         if (start > partition.logEnd()) {
             return new Refused(
                     ErrorCode.OFFSET_OUT_OF_RANGE,
-                    "offset " + start + " lies beyond the log end, " + partition.logEnd(),
+                    "offset " + start + " is beyond the log end offset " + partition.logEnd(),
                     new Fault.OffsetRange(partition.logStart(), partition.logEnd(), start, start));
         }
         if (start <= partition.logStart()) {

@@ -198,7 +198,8 @@ public final class PositionCommands {
         }
         Refused why = refused == null ? notReady() : refused;
         if (command.checked()) {
-            throw new IllegalStateException("a commit that was checked cannot be made: " + why.reason());
+            throw new IllegalStateException(
+                    "failed to apply an offset commit that was already validated: " + why.reason());
         }
         return why;
     }
@@ -218,8 +219,8 @@ public final class PositionCommands {
         if (command.position() < known.offset() || command.position() > partition.logEnd()) {
             return new Refused(
                     ErrorCode.INVALID_POSITION,
-                    "position " + command.position() + " is not within what is committed, " + known.offset()
-                            + ", and the log end",
+                    "position " + command.position() + " must be between the committed offset " + known.offset()
+                            + " and the log end offset",
                     range(partition));
         }
         return null;
@@ -231,7 +232,7 @@ public final class PositionCommands {
                 ? null
                 : new Refused(
                         ErrorCode.METADATA_TOO_LARGE,
-                        "the metadata has " + bytes + " bytes",
+                        "the commit metadata is too large: " + bytes + " bytes",
                         new Fault.LimitHit("position.metadata.bytes", Position.MAX_METADATA_BYTES, bytes));
     }
 
@@ -329,7 +330,9 @@ public final class PositionCommands {
 
     private static Refused outside(Partition partition, long position) {
         return new Refused(
-                ErrorCode.INVALID_POSITION, "position " + position + " lies outside the partition", range(partition));
+                ErrorCode.INVALID_POSITION,
+                "position " + position + " is outside the partition's offset range",
+                range(partition));
     }
 
     public static Fault.OffsetRange range(Partition partition) {
@@ -340,7 +343,7 @@ public final class PositionCommands {
     private static Refused fenced(Position known) {
         return new Refused(
                 ErrorCode.FENCED,
-                "the position belongs to owner epoch " + known.ownerEpoch(),
+                "the partition has been claimed with owner epoch " + known.ownerEpoch(),
                 new Fault.Owner(known.ownerEpoch(), CommandResult.show(known.owner())));
     }
 

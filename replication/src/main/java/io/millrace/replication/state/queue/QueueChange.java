@@ -298,7 +298,8 @@ public sealed interface QueueChange {
 
         public Settlement {
             if (to <= from || (to > from + 1 && (kind != Kind.ACK || attempt != 1))) {
-                throw new IllegalArgumentException(kind + " of [" + from + ", " + to + "), attempt " + attempt);
+                throw new IllegalArgumentException(
+                        "invalid settlement: " + kind + " of [" + from + ", " + to + "), attempt " + attempt);
             }
             reason = reason.length() <= MAX_REASON ? reason : reason.substring(0, MAX_REASON);
         }

@@ -92,7 +92,7 @@ public final class QueueChangeCodec {
                     .setWasDueMicros(postpone.wasDueMicros())
                     .setCancel(postpone.isCancelled()));
         } else {
-            throw new AssertionError("a change without a code: " + change);
+            throw new AssertionError("no encoding for queue change: " + change);
         }
     }
 

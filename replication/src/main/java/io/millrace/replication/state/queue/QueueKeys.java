@@ -96,6 +96,6 @@ record QueueKeys(int partition, UUID queue) {
     }
 
     static StorageException corrupt() {
-        return new StorageException(StorageException.Kind.CORRUPT, "not a row of queues");
+        return new StorageException(StorageException.Kind.CORRUPT, "invalid queue row in the index");
     }
 }

@@ -40,7 +40,7 @@ public final class RowBytes {
         if (value[0] > version) {
             throw new StorageException(
                     StorageException.Kind.NEWER_FORMAT,
-                    what + " row has version " + value[0] + "; known are up to " + version);
+                    what + " row has version " + value[0] + "; the highest supported version is " + version);
         }
         return ByteBuffer.wrap(value, 1, value.length - 1);
     }
@@ -55,7 +55,7 @@ public final class RowBytes {
     }
 
     static StorageException corrupt(String what) {
-        return new StorageException(StorageException.Kind.CORRUPT, "not a row of " + what);
+        return new StorageException(StorageException.Kind.CORRUPT, "invalid " + what + " row in the index");
     }
 
     public static ByteBuffer put(ByteBuffer out, UUID id) {
@@ -89,6 +89,6 @@ public final class RowBytes {
                 return after;
             }
         }
-        throw new IllegalArgumentException("no key is above a prefix of nothing but ones");
+        throw new IllegalArgumentException("a prefix of only 0xff bytes has no upper bound");
     }
 }

@@ -31,7 +31,7 @@ public final class ShardRow {
         int handle =
                 value == null ? 1 : RowBytes.open("partition counter", value, 4).getInt();
         if (handle == 0) {
-            throw new IllegalStateException("all partition handles of the shard are used up");
+            throw new IllegalStateException("the shard has run out of partition handles");
         }
         rows.put(
                 Family.META,

@@ -81,7 +81,7 @@ public record JointSequencer(Sequencer sequencer) {
                         batches.get(0).partition(),
                         new Rejected(
                                 ErrorCode.OUT_OF_ORDER_SEQUENCE,
-                                "a part of the request was stored before, under the same sequence"));
+                                "only some batches of the request were already written with this sequence number"));
     }
 
     private Outcome move(List<AppendPart> parts, List<PositionMove> moves, long timeMicros) {

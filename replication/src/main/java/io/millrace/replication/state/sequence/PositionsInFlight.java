@@ -94,8 +94,8 @@ final class PositionsInFlight {
                 ? null
                 : new Refused(
                         ErrorCode.INVALID_POSITION,
-                        "the group stands at " + known.offset() + ": what was read from " + move.from()
-                                + " on has been handled before",
+                        "the group's committed offset is " + known.offset() + ", so the records read from offset "
+                                + move.from() + " were already processed",
                         PositionCommands.range(partition));
     }
 

@@ -106,15 +106,15 @@ public final class Sequencer {
             return new Rejected(ErrorCode.UNKNOWN_PARTITION, "the partition is not in this shard");
         }
         if ((batch.attributes() & 0x30) != 0) {
-            return new Rejected(ErrorCode.INVALID_REQUEST, "transactional and control batches are not taken");
+            return new Rejected(ErrorCode.INVALID_REQUEST, "transactional and control batches are not supported");
         }
         if (applied.epochBase() + term > Integer.MAX_VALUE) {
-            return new Rejected(ErrorCode.INTERNAL, "the leader epochs of the partition are used up");
+            return new Rejected(ErrorCode.INTERNAL, "the partition has run out of leader epochs");
         }
         Partition inFlight = partitions.get(applied.handle());
         Partition partition = inFlight == null ? applied : inFlight;
         if (batch.lastOffsetDelta() > Long.MAX_VALUE - 1 - partition.logEnd()) {
-            return new Rejected(ErrorCode.INVALID_BATCH, "the offsets of the partition are used up");
+            return new Rejected(ErrorCode.INVALID_BATCH, "the partition has run out of offsets");
         }
         AppendPart part = AppendPart.of(batch, partition.handle(), partition.logEnd(), partition.leaderEpochIn(term));
         Known producer = part.isIdempotent() ? known(part) : null;
@@ -148,8 +148,8 @@ public final class Sequencer {
         }
         return new Rejected(
                 ErrorCode.EXPECTED_OFFSET_MISMATCH,
-                "the partition ends at " + end + ", not at " + expected
-                        + (end > expected ? ": read what was appended since, then decide again" : ""),
+                "the log end offset is " + end + ", but the request expected " + expected
+                        + (end > expected ? "; read the new records before you retry" : ""),
                 new Fault.OffsetRange(partition.logStart(), end, partition.logStart(), partition.logStart()),
                 applied);
     }
@@ -161,8 +161,8 @@ public final class Sequencer {
         if (known != null && part.producerEpoch() < known.epoch()) {
             return new Rejected(
                     ErrorCode.PRODUCER_FENCED,
-                    "producer " + part.producerId() + " has epoch " + known.epoch() + " by now, not "
-                            + part.producerEpoch());
+                    "producer " + part.producerId() + " is fenced: its current epoch is " + known.epoch()
+                            + ", but the batch has epoch " + part.producerEpoch());
         }
         boolean sameEpoch = known != null && part.producerEpoch() == known.epoch();
         if (known != null && sameEpoch) {
@@ -176,19 +176,22 @@ public final class Sequencer {
             if (known != null && sameEpoch && !known.isRisenTo(part.baseSequence())) {
                 return new Rejected(
                         ErrorCode.OUT_OF_ORDER_SEQUENCE,
-                        "the producer has stored a later request here than number " + part.baseSequence()
-                                + ", or another one under this number");
+                        "sequence number " + part.baseSequence()
+                                + " is out of order: the producer has already written a later request to"
+                                + " this partition, or a different request with this number");
             }
         } else if (part.baseSequence() != expected && !(known == null && anyFirstSequence)) {
             return known == null
                     ? new Rejected(
                             ErrorCode.SESSION_EXPIRED,
-                            "producer " + part.producerId() + " is not known, but begins at sequence "
+                            "producer " + part.producerId()
+                                    + " is unknown or has expired, so its first sequence number must be 0, not "
                                     + part.baseSequence())
                     : new Rejected(
                             ErrorCode.OUT_OF_ORDER_SEQUENCE,
-                            "producer " + part.producerId() + ", epoch " + part.producerEpoch() + ": next is sequence "
-                                    + expected + ", not " + part.baseSequence());
+                            "producer " + part.producerId() + ", epoch " + part.producerEpoch()
+                                    + ": expected sequence number " + expected + ", but received "
+                                    + part.baseSequence());
         }
         return null;
     }

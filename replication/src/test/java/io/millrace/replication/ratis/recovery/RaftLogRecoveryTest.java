@@ -132,7 +132,7 @@ class RaftLogRecoveryTest {
     void quarantinesWhenAValidHeaderFollowsADamagedOne() throws Exception {
         int position = read(newest).entries().get(2).position();
         overwrite(newest, position + 9, (byte) 0xff);
-        assertQuarantined(AppliedMark.NONE, "is damaged behind entry");
+        assertQuarantined(AppliedMark.NONE, "is corrupt after entry");
     }
 
     @Test
@@ -140,21 +140,21 @@ class RaftLogRecoveryTest {
         int position = read(closed).entries().get(2).position();
         byte[] whole = Files.readAllBytes(closed);
         overwrite(closed, position + 9, (byte) 0xff);
-        assertQuarantined(AppliedMark.NONE, "is damaged behind entry 1");
+        assertQuarantined(AppliedMark.NONE, "is corrupt after entry 1");
         Files.write(closed, Arrays.copyOf(whole, position));
-        assertQuarantined(AppliedMark.NONE, "ends at entry 1");
+        assertQuarantined(AppliedMark.NONE, "is truncated after entry 1");
         Files.delete(closed);
         assertQuarantined(AppliedMark.NONE, "the Raft log begins at entry");
     }
 
     @Test
     void quarantinesWhenTheLogEndsBeforeTheAppliedIndexOrItsTermIsUnknown() throws Exception {
-        assertQuarantined(new AppliedMark(2, 99, LogPosition.START), "before the applied one");
+        assertQuarantined(new AppliedMark(2, 99, LogPosition.START), "before the last applied entry");
         Files.writeString(segments.resolve("raft-meta"), "term=1\nvotedFor=b1-1\n");
-        assertQuarantined(AppliedMark.NONE, "knows term 1");
+        assertQuarantined(AppliedMark.NONE, "has term 1, but");
         for (String rotten : List.of("term=seven\n", "term=\\uzzzz\n")) {
             Files.writeString(segments.resolve("raft-meta"), rotten);
-            assertQuarantined(AppliedMark.NONE, "raft-meta is damaged");
+            assertQuarantined(AppliedMark.NONE, "raft-meta is corrupt");
         }
     }
 

@@ -37,7 +37,7 @@ class RaftPortTest {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             TestCluster.Node leader = cluster.awaitLeader();
             assertThat(refusal(leader, RaftCall.VOTE.number, vote(leader, 77)))
-                    .contains("this is")
+                    .contains("is addressed to")
                     .contains("not");
         }
     }
@@ -98,7 +98,7 @@ class RaftPortTest {
             TestCluster.Node leader = cluster.awaitLeader();
             assertThat(refusal(leader, RaftCall.APPEND.number, new byte[] {1, 2, 3}))
                     .contains("not a Raft message");
-            assertThat(refusal(leader, 99, new byte[0])).contains("unknown call 99");
+            assertThat(refusal(leader, 99, new byte[0])).contains("unknown request type 99");
             assertThat(cluster.propose(leader, "unharmed", 100).get(20, TimeUnit.SECONDS))
                     .isNotNull();
         }

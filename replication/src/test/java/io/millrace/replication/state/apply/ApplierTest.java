@@ -81,10 +81,11 @@ class ApplierTest {
         Histories.apply(rows, 1, 1, new EntryHeader(100, List.of(good), List.of()));
 
         assertViolation(rows, 1, new EntryHeader(100, List.of(good), List.of()), "base offset 0");
-        assertViolation(rows, 1, new EntryHeader(99, List.of(part(rows, 0, plain(1), 1)), List.of()), "time falls");
+        assertViolation(
+                rows, 1, new EntryHeader(99, List.of(part(rows, 0, plain(1), 1)), List.of()), "time moved backwards");
         assertViolation(rows, 2, new EntryHeader(100, List.of(part(rows, 0, plain(1), 1)), List.of()), "leader epoch");
         AppendPart nowhere = AppendPart.of(plain(1), 77, 0, 1);
-        assertViolation(rows, 1, new EntryHeader(100, List.of(nowhere), List.of()), "does not exist");
+        assertViolation(rows, 1, new EntryHeader(100, List.of(nowhere), List.of()), "unknown partition");
         EntryHeader header = new EntryHeader(100, List.of(part(rows, 0, plain(1), 1)), List.of());
         EntryContext context = new EntryContext(1, 9);
         assertThatThrownBy(() -> Applier.apply(context, header, new Extent(0, 0, 1000), Applier.Payload.NONE, rows))
