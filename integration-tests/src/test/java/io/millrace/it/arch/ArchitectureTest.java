@@ -33,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /** Enforces the dependencies of docs/internals/overview.md. A rule that fails names the class and the line. */
@@ -352,6 +354,31 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule timeAndChanceAreHandedIn =
             noClasses().that().haveSimpleNameNotEndingWith("Main").should().callMethodWhere(readsTheClockOrSleeps());
+
+    /** The classes that may pause their thread. All others wait for an event. */
+    private static final String[] MAY_PAUSE = {
+        "Workloads", // limits the rate of a benchmark
+        "ProducerLoad", // limits the rate of a benchmark
+        "WarmUp", // leaves CPU time to the rest of the start
+        "SecondTry", // backs off before a retry
+        "FollowerAppender", // backs off before a retry; otherwise it is unparked by events
+        "SenderMailbox", // is unparked by events
+        "ShardOpening", // polls for free disk space, for which there is no event
+        "SingleBrokerBootstrap", // polls for the shards, once at the start
+        "PendingWork" // polls for idle threads in the test kit
+    };
+
+    @ArchTest
+    static final ArchRule threadsWaitForEvents = noClasses()
+            .that()
+            .haveNameNotMatching(".*\\.(" + String.join("|", MAY_PAUSE) + ")(\\$.*)?")
+            .should()
+            .callMethodWhere(DescribedPredicate.describe("pauses its thread", call -> {
+                JavaClass owner = call.getTargetOwner();
+                return (owner.isEquivalentTo(TimeUnit.class) && call.getName().equals("sleep"))
+                        || (owner.isEquivalentTo(LockSupport.class)
+                                && call.getName().equals("parkNanos"));
+            }));
 
     // ---- habits
 
