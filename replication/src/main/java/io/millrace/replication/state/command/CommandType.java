@@ -36,31 +36,47 @@ record CommandType<C extends ShardCommand<R>, R extends CommandResult>(
             BiConsumer<R, ExecuteResponse.Builder> encoder,
             Function<ExecuteResponse, R> decoder) {}
 
-    /** Returns the type of a command that is not forwarded. */
-    static <C extends ShardCommand<R>, R extends CommandResult> CommandType<C, R> of(
+    /**
+     * Returns the type of a command that is not forwarded.
+     *
+     * @param field selects the command's field of the message, which the encoder writes and the decoder reads
+     */
+    static <C extends ShardCommand<R>, R extends CommandResult, M> CommandType<C, R> of(
             Class<C> commandClass,
-            CommandCase wireCase,
-            BiConsumer<C, io.millrace.internal.v1.ShardCommand.Builder> encoder,
-            Function<io.millrace.internal.v1.ShardCommand, C> decoder,
+            Function<io.millrace.internal.v1.ShardCommand.Builder, M> field,
+            BiConsumer<C, M> encoder,
+            Function<M, C> decoder,
             BiFunction<C, ApplyContext, CommandResult> applier) {
-        return new CommandType<>(commandClass, wireCase, encoder, decoder, applier, null);
+        var probe = io.millrace.internal.v1.ShardCommand.newBuilder();
+        var unused = field.apply(probe);
+        return new CommandType<>(
+                commandClass,
+                probe.getCommandCase(),
+                (command, out) -> encoder.accept(command, field.apply(out)),
+                in -> decoder.apply(field.apply(in.toBuilder())),
+                applier,
+                null);
     }
 
     /** Allows brokers to forward the command. It must be idempotent, because a forwarded command is retried. */
-    CommandType<C, R> forwarded(
-            ResultCase resultCase,
-            BiConsumer<R, ExecuteResponse.Builder> resultEncoder,
-            Function<ExecuteResponse, R> resultDecoder) {
-        return forwardedIf(command -> true, resultCase, resultEncoder, resultDecoder);
+    <M> CommandType<C, R> forwarded(
+            Function<ExecuteResponse.Builder, M> field, BiConsumer<R, M> encode, Function<M, R> decode) {
+        return forwardedIf(command -> true, field, encode, decode);
     }
 
     /** As {@link #forwarded}, for some commands of this type only. */
-    CommandType<C, R> forwardedIf(
+    <M> CommandType<C, R> forwardedIf(
             Predicate<C> isAllowed,
-            ResultCase resultCase,
-            BiConsumer<R, ExecuteResponse.Builder> resultEncoder,
-            Function<ExecuteResponse, R> resultDecoder) {
-        Forwarding<C, R> allowed = new Forwarding<>(isAllowed, resultCase, resultEncoder, resultDecoder);
+            Function<ExecuteResponse.Builder, M> field,
+            BiConsumer<R, M> encode,
+            Function<M, R> decode) {
+        ExecuteResponse.Builder probe = ExecuteResponse.newBuilder();
+        var unused = field.apply(probe);
+        Forwarding<C, R> allowed = new Forwarding<>(
+                isAllowed,
+                probe.getResultCase(),
+                (result, out) -> encode.accept(result, field.apply(out)),
+                in -> decode.apply(field.apply(in.toBuilder())));
         return new CommandType<>(commandClass, wireCase, encoder, decoder, applier, allowed);
     }
 }

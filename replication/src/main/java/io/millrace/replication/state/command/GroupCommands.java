@@ -8,8 +8,6 @@ import static io.millrace.replication.state.command.WireValues.uuidOrNull;
 import static io.millrace.replication.state.command.WireValues.wire;
 
 import io.millrace.error.ErrorCode;
-import io.millrace.internal.v1.ExecuteResponse.ResultCase;
-import io.millrace.internal.v1.ShardCommand.CommandCase;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.Group;
@@ -53,111 +51,82 @@ final class GroupCommands {
     static final List<CommandType<?, ?>> TYPES = List.of(
             CommandType.of(
                             CreateGroup.class,
-                            CommandCase.CREATE_GROUP,
-                            (c, out) -> out.getCreateGroupBuilder()
-                                    .setName(c.name())
-                                    .setGroupId(bytes(c.group())),
-                            in -> {
-                                var c = in.getCreateGroup();
-                                return new CreateGroup(c.getName(), uuid(c.getGroupId()));
-                            },
+                            wire -> wire.getCreateGroupBuilder(),
+                            (c, out) -> out.setName(c.name()).setGroupId(bytes(c.group())),
+                            in -> new CreateGroup(in.getName(), uuid(in.getGroupId())),
                             (c, context) -> create(c, context.rows()))
                     .forwarded(
-                            ResultCase.GROUP_CREATED,
-                            (r, out) -> out.getGroupCreatedBuilder()
-                                    .setGroupId(bytes(r.group().id()))
+                            wire -> wire.getGroupCreatedBuilder(),
+                            (r, out) -> out.setGroupId(bytes(r.group().id()))
                                     .setName(r.group().name())
                                     .setCreated(r.created()),
-                            in -> {
-                                var r = in.getGroupCreated();
-                                return new GroupCreated(
-                                        new Group(
-                                                uuid(r.getGroupId()),
-                                                r.getName(),
-                                                Group.Kind.MILLRACE,
-                                                0,
-                                                Group.State.LIVE),
-                                        r.getCreated());
-                            }),
+                            in -> new GroupCreated(
+                                    new Group(
+                                            uuid(in.getGroupId()),
+                                            in.getName(),
+                                            Group.Kind.MILLRACE,
+                                            0,
+                                            Group.State.LIVE),
+                                    in.getCreated())),
             CommandType.of(
                     RetireGroup.class,
-                    CommandCase.RETIRE_GROUP,
-                    (c, out) -> out.getRetireGroupBuilder().setGroupId(bytes(c.group())),
-                    in -> new RetireGroup(uuid(in.getRetireGroup().getGroupId())),
+                    wire -> wire.getRetireGroupBuilder(),
+                    (c, out) -> out.setGroupId(bytes(c.group())),
+                    in -> new RetireGroup(uuid(in.getGroupId())),
                     (c, context) -> retire(c, context.rows())),
             CommandType.of(
                             DropGroup.class,
-                            CommandCase.DROP_GROUP,
-                            (c, out) -> out.getDropGroupBuilder().setGroupId(bytes(c.group())),
-                            in -> new DropGroup(uuid(in.getDropGroup().getGroupId())),
+                            wire -> wire.getDropGroupBuilder(),
+                            (c, out) -> out.setGroupId(bytes(c.group())),
+                            in -> new DropGroup(uuid(in.getGroupId())),
                             (c, context) -> drop(c, context.rows()))
                     .forwarded(
-                            ResultCase.GROUP_DROPPED,
-                            (r, out) -> out.getGroupDroppedBuilder()
-                                    .setExisted(r.existed())
-                                    .setPositions(r.positions()),
-                            in -> {
-                                var r = in.getGroupDropped();
-                                return new GroupDropped(r.getExisted(), r.getPositions());
-                            }),
+                            wire -> wire.getGroupDroppedBuilder(),
+                            (r, out) -> out.setExisted(r.existed()).setPositions(r.positions()),
+                            in -> new GroupDropped(in.getExisted(), in.getPositions())),
             CommandType.of(
                     Subscribe.class,
-                    CommandCase.SUBSCRIBE,
+                    wire -> wire.getSubscribeBuilder(),
                     GroupCommands::encodeSubscribe,
-                    in -> {
-                        var c = in.getSubscribe();
-                        return new Subscribe(
-                                uuid(c.getGroupId()), map(c.getSubscriptionsList(), GroupCommands::subscription));
-                    },
+                    in -> new Subscribe(
+                            uuid(in.getGroupId()), map(in.getSubscriptionsList(), GroupCommands::subscription)),
                     (c, context) -> subscribe(c, context.rows())),
             CommandType.of(
                     SetOwners.class,
-                    CommandCase.SET_OWNERS,
+                    wire -> wire.getSetOwnersBuilder(),
                     GroupCommands::encodeOwners,
-                    in -> {
-                        var c = in.getSetOwners();
-                        return new SetOwners(
-                                uuid(c.getGroupId()),
-                                map(c.getOwnersList(), GroupCommands::owner),
-                                map(c.getGoneList(), WireValues::partition));
-                    },
+                    in -> new SetOwners(
+                            uuid(in.getGroupId()),
+                            map(in.getOwnersList(), GroupCommands::owner),
+                            map(in.getGoneList(), WireValues::partition)),
                     (c, context) -> setOwners(c, context.rows())),
             CommandType.of(
                     NameInstance.class,
-                    CommandCase.NAME_INSTANCE,
-                    (c, out) -> out.getNameInstanceBuilder()
-                            .setGroupId(bytes(c.group()))
+                    wire -> wire.getNameInstanceBuilder(),
+                    (c, out) -> out.setGroupId(bytes(c.group()))
                             .setName(c.name())
                             .setMemberId(bytes(c.member()))
                             .setSessionMillis(c.sessionMillis()),
-                    in -> {
-                        var c = in.getNameInstance();
-                        return new NameInstance(
-                                uuid(c.getGroupId()), c.getName(), uuidOrNull(c.getMemberId()), c.getSessionMillis());
-                    },
+                    in -> new NameInstance(
+                            uuid(in.getGroupId()), in.getName(), uuidOrNull(in.getMemberId()), in.getSessionMillis()),
                     (c, context) -> nameInstance(c, context.rows())),
             CommandType.of(
                     PausePartitions.class,
-                    CommandCase.PAUSE_PARTITIONS,
-                    (c, out) -> out.getPausePartitionsBuilder()
-                            .setGroupId(bytes(c.group()))
+                    wire -> wire.getPausePartitionsBuilder(),
+                    (c, out) -> out.setGroupId(bytes(c.group()))
                             .addAllPartitions(map(c.partitions(), WireValues::wire))
                             .setPaused(c.paused()),
-                    in -> {
-                        var c = in.getPausePartitions();
-                        return new PausePartitions(
-                                uuid(c.getGroupId()), map(c.getPartitionsList(), WireValues::partition), c.getPaused());
-                    },
+                    in -> new PausePartitions(
+                            uuid(in.getGroupId()), map(in.getPartitionsList(), WireValues::partition), in.getPaused()),
                     (c, context) -> pause(c, context.rows())),
             CommandType.of(
                     PutMembers.class,
-                    CommandCase.PUT_MEMBERS,
-                    (c, out) -> out.getPutMembersBuilder()
-                            .setGroupId(bytes(c.group()))
+                    wire -> wire.getPutMembersBuilder(),
+                    (c, out) -> out.setGroupId(bytes(c.group()))
                             .setGeneration(c.generation())
                             .setCount(c.count())
                             .setLength(c.length()),
-                    in -> decode(in.getPutMembers()),
+                    in -> decode(in.build()),
                     GroupCommands::putMembers));
 
     private GroupCommands() {}
@@ -352,10 +321,10 @@ final class GroupCommands {
         return new GroupChanged();
     }
 
-    private static void encodeSubscribe(Subscribe command, io.millrace.internal.v1.ShardCommand.Builder out) {
-        var list = out.getSubscribeBuilder().setGroupId(bytes(command.group()));
+    private static void encodeSubscribe(Subscribe command, io.millrace.internal.v1.Subscribe.Builder out) {
+        out.setGroupId(bytes(command.group()));
         for (Subscription one : command.subscriptions()) {
-            list.addSubscriptionsBuilder()
+            out.addSubscriptionsBuilder()
                     .setTopic(one.topic())
                     .setTopicId(bytes(one.topicId()))
                     .setPartitions(one.partitions())
@@ -372,12 +341,10 @@ final class GroupCommands {
         return new Subscription(in.getTopic(), uuidOrNull(in.getTopicId()), in.getPartitions(), start, in.getValue());
     }
 
-    private static void encodeOwners(SetOwners command, io.millrace.internal.v1.ShardCommand.Builder out) {
-        var list = out.getSetOwnersBuilder()
-                .setGroupId(bytes(command.group()))
-                .addAllGone(map(command.gone(), WireValues::wire));
+    private static void encodeOwners(SetOwners command, io.millrace.internal.v1.SetOwners.Builder out) {
+        out.setGroupId(bytes(command.group())).addAllGone(map(command.gone(), WireValues::wire));
         for (NewOwner one : command.owners()) {
-            list.addOwnersBuilder()
+            out.addOwnersBuilder()
                     .setPartition(wire(one.partition()))
                     .setEpoch(one.epoch())
                     .setOwner(bytes(one.owner()));

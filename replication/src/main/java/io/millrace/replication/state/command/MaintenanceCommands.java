@@ -4,8 +4,6 @@ import static io.millrace.replication.state.command.WireValues.bytes;
 import static io.millrace.replication.state.command.WireValues.uuid;
 
 import com.google.protobuf.ByteString;
-import io.millrace.internal.v1.ExecuteResponse.ResultCase;
-import io.millrace.internal.v1.ShardCommand.CommandCase;
 import io.millrace.replication.state.ShardCommand.ErasureOrdered;
 import io.millrace.replication.state.ShardCommand.FillLog;
 import io.millrace.replication.state.ShardCommand.LogFilled;
@@ -22,9 +20,8 @@ final class MaintenanceCommands {
     static final List<CommandType<?, ?>> TYPES = List.of(
             CommandType.of(
                     ReplaceBatches.class,
-                    CommandCase.REPLACE_BATCHES,
-                    (c, out) -> out.getReplaceBatchesBuilder()
-                            .setPartition(c.partition())
+                    wire -> wire.getReplaceBatchesBuilder(),
+                    (c, out) -> out.setPartition(c.partition())
                             .setFrom(c.from())
                             .setTo(c.to())
                             .setSeen(c.seen())
@@ -33,51 +30,46 @@ final class MaintenanceCommands {
                             .setLength(c.length())
                             .setBatches(c.batches())
                             .setRecords(c.records()),
-                    in -> decode(in.getReplaceBatches()),
+                    in -> decode(in.build()),
                     BatchReplacement::replace),
             CommandType.of(
                     MarkCompacted.class,
-                    CommandCase.MARK_COMPACTED,
-                    (c, out) -> out.getMarkCompactedBuilder()
-                            .setPartition(c.partition())
+                    wire -> wire.getMarkCompactedBuilder(),
+                    (c, out) -> out.setPartition(c.partition())
                             .setTo(c.to())
                             .setBytes(c.bytes())
                             .setTombstonesBelow(c.tombstonesBelow()),
-                    in -> {
-                        var c = in.getMarkCompacted();
-                        return new MarkCompacted(c.getPartition(), c.getTo(), c.getBytes(), c.getTombstonesBelow());
-                    },
+                    in -> new MarkCompacted(in.getPartition(), in.getTo(), in.getBytes(), in.getTombstonesBelow()),
                     (c, context) -> BatchReplacement.mark(c, context.timeMicros(), context.rows())),
             // The state machine records the order, because the files that it concerns are local to a replica.
             CommandType.of(
                             OrderErasure.class,
-                            CommandCase.ORDER_ERASURE,
-                            (c, out) -> out.getOrderErasureBuilder(),
+                            wire -> wire.getOrderErasureBuilder(),
+                            (c, out) -> {},
                             in -> new OrderErasure(),
                             (c, context) -> new ErasureOrdered(context.raftIndex()))
                     .forwarded(
-                            ResultCase.ERASURE_ORDERED,
-                            (r, out) -> out.getErasureOrderedBuilder().setRaftIndex(r.raftIndex()),
-                            in -> new ErasureOrdered(in.getErasureOrdered().getRaftIndex())),
+                            wire -> wire.getErasureOrderedBuilder(),
+                            (r, out) -> out.setRaftIndex(r.raftIndex()),
+                            in -> new ErasureOrdered(in.getRaftIndex())),
             CommandType.of(
                             FillLog.class,
-                            CommandCase.FILL_LOG,
-                            (c, out) ->
-                                    out.getFillLogBuilder().setZeros(ByteString.copyFrom(new byte[c.headerBytes()])),
-                            in -> new FillLog(in.getFillLog().getZeros().size()),
+                            wire -> wire.getFillLogBuilder(),
+                            (c, out) -> out.setZeros(ByteString.copyFrom(new byte[c.headerBytes()])),
+                            in -> new FillLog(in.getZeros().size()),
                             (c, context) -> {
                                 context.retainPayload();
                                 return new LogFilled();
                             })
-                    .forwarded(ResultCase.LOG_FILLED, (r, out) -> out.getLogFilledBuilder(), in -> new LogFilled()),
+                    .forwarded(wire -> wire.getLogFilledBuilder(), (r, out) -> {}, in -> new LogFilled()),
             // The state machine takes the checksums once the whole entry is applied.
             CommandType.of(
                             TakeSums.class,
-                            CommandCase.TAKE_SUMS,
-                            (c, out) -> out.getTakeSumsBuilder().setId(bytes(c.id())),
-                            in -> new TakeSums(uuid(in.getTakeSums().getId())),
+                            wire -> wire.getTakeSumsBuilder(),
+                            (c, out) -> out.setId(bytes(c.id())),
+                            in -> new TakeSums(uuid(in.getId())),
                             (c, context) -> new SumsTaken())
-                    .forwarded(ResultCase.SUMS_TAKEN, (r, out) -> out.getSumsTakenBuilder(), in -> new SumsTaken()));
+                    .forwarded(wire -> wire.getSumsTakenBuilder(), (r, out) -> {}, in -> new SumsTaken()));
 
     private MaintenanceCommands() {}
 

@@ -8,8 +8,6 @@ import static io.millrace.replication.state.command.WireValues.wire;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.internal.v1.ExecuteResponse.ResultCase;
-import io.millrace.internal.v1.ShardCommand.CommandCase;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.Partition;
@@ -39,75 +37,52 @@ final class PartitionCommands {
     static final List<CommandType<?, ?>> TYPES = List.of(
             CommandType.of(
                             CreatePartitions.class,
-                            CommandCase.CREATE_PARTITIONS,
+                            wire -> wire.getCreatePartitionsBuilder(),
                             PartitionCommands::encodeCreate,
                             in -> new CreatePartitions(map(
-                                    in.getCreatePartitions().getPartitionsList(),
+                                    in.getPartitionsList(),
                                     one -> new NewPartition(
                                             partition(one.getTopicId(), one.getNumber()),
                                             one.getEpochBase(),
                                             one.getFirstOffset()))),
                             PartitionCommands::create)
                     .forwarded(
-                            ResultCase.PARTITIONS_CREATED,
-                            (r, out) -> out.getPartitionsCreatedBuilder()
-                                    .addAllHandles(r.handles())
-                                    .setCreated(r.created()),
-                            in -> {
-                                var r = in.getPartitionsCreated();
-                                return new PartitionsCreated(r.getHandlesList(), r.getCreated());
-                            }),
+                            wire -> wire.getPartitionsCreatedBuilder(),
+                            (r, out) -> out.addAllHandles(r.handles()).setCreated(r.created()),
+                            in -> new PartitionsCreated(in.getHandlesList(), in.getCreated())),
             CommandType.of(
                             DropPartitions.class,
-                            CommandCase.DROP_PARTITIONS,
-                            (c, out) -> out.getDropPartitionsBuilder()
-                                    .setTopicId(bytes(c.topic()))
-                                    .setMaxRows(c.maxRows()),
-                            in -> decode(in.getDropPartitions()),
+                            wire -> wire.getDropPartitionsBuilder(),
+                            (c, out) -> out.setTopicId(bytes(c.topic())).setMaxRows(c.maxRows()),
+                            in -> decode(in.build()),
                             PartitionCommands::drop)
                     .forwarded(
-                            ResultCase.PARTITIONS_DROPPED,
-                            (r, out) -> out.getPartitionsDroppedBuilder()
-                                    .setPartitions(r.partitions())
+                            wire -> wire.getPartitionsDroppedBuilder(),
+                            (r, out) -> out.setPartitions(r.partitions())
                                     .setBytes(r.bytes())
                                     .setMore(r.more()),
-                            in -> {
-                                var r = in.getPartitionsDropped();
-                                return new PartitionsDropped(r.getPartitions(), r.getBytes(), r.getMore());
-                            }),
+                            in -> new PartitionsDropped(in.getPartitions(), in.getBytes(), in.getMore())),
             CommandType.of(
                             TrimPartition.class,
-                            CommandCase.TRIM_PARTITION,
-                            (c, out) -> out.getTrimPartitionBuilder()
-                                    .setPartition(wire(c.partition()))
-                                    .setLogStart(c.logStart()),
-                            in -> {
-                                var c = in.getTrimPartition();
-                                return new TrimPartition(partition(c.getPartition()), c.getLogStart());
-                            },
+                            wire -> wire.getTrimPartitionBuilder(),
+                            (c, out) -> out.setPartition(wire(c.partition())).setLogStart(c.logStart()),
+                            in -> new TrimPartition(partition(in.getPartition()), in.getLogStart()),
                             PartitionCommands::trim)
                     .forwarded(
-                            ResultCase.PARTITION_TRIMMED,
-                            (r, out) -> out.getPartitionTrimmedBuilder()
-                                    .setLogStart(r.logStart())
+                            wire -> wire.getPartitionTrimmedBuilder(),
+                            (r, out) -> out.setLogStart(r.logStart())
                                     .setRecords(r.records())
                                     .setBytes(r.bytes()),
-                            in -> {
-                                var r = in.getPartitionTrimmed();
-                                return new PartitionTrimmed(r.getLogStart(), r.getRecords(), r.getBytes());
-                            }),
+                            in -> new PartitionTrimmed(in.getLogStart(), in.getRecords(), in.getBytes())),
             CommandType.of(
                     ExpireProducers.class,
-                    CommandCase.EXPIRE_PRODUCERS,
+                    wire -> wire.getExpireProducersBuilder(),
                     PartitionCommands::encodeExpire,
-                    in -> {
-                        var c = in.getExpireProducers();
-                        return new ExpireProducers(
-                                c.getBeforeMicros(),
-                                map(
-                                        c.getProducersList(),
-                                        one -> new ProducerKey(one.getPartition(), one.getProducerId())));
-                    },
+                    in -> new ExpireProducers(
+                            in.getBeforeMicros(),
+                            map(
+                                    in.getProducersList(),
+                                    one -> new ProducerKey(one.getPartition(), one.getProducerId()))),
                     (c, context) -> expireProducers(c, context.rows())));
 
     private PartitionCommands() {}
@@ -189,10 +164,9 @@ final class PartitionCommands {
         return new ProducersExpired(expired);
     }
 
-    private static void encodeCreate(CreatePartitions command, io.millrace.internal.v1.ShardCommand.Builder out) {
-        var list = out.getCreatePartitionsBuilder();
+    private static void encodeCreate(CreatePartitions command, io.millrace.internal.v1.CreatePartitions.Builder out) {
         for (NewPartition one : command.partitions()) {
-            list.addPartitionsBuilder()
+            out.addPartitionsBuilder()
                     .setTopicId(bytes(one.id().topic()))
                     .setNumber(one.id().number())
                     .setEpochBase(one.epochBase())
@@ -200,10 +174,10 @@ final class PartitionCommands {
         }
     }
 
-    private static void encodeExpire(ExpireProducers command, io.millrace.internal.v1.ShardCommand.Builder out) {
-        var list = out.getExpireProducersBuilder().setBeforeMicros(command.beforeMicros());
+    private static void encodeExpire(ExpireProducers command, io.millrace.internal.v1.ExpireProducers.Builder out) {
+        out.setBeforeMicros(command.beforeMicros());
         for (ProducerKey one : command.producers()) {
-            list.addProducersBuilder().setPartition(one.partition()).setProducerId(one.producerId());
+            out.addProducersBuilder().setPartition(one.partition()).setProducerId(one.producerId());
         }
     }
 

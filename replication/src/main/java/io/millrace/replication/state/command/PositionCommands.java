@@ -8,8 +8,6 @@ import static io.millrace.replication.state.command.WireValues.wire;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.internal.v1.ExecuteResponse.ResultCase;
-import io.millrace.internal.v1.ShardCommand.CommandCase;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.Partition;
@@ -52,99 +50,70 @@ public final class PositionCommands {
     static final List<CommandType<?, ?>> TYPES = List.of(
             CommandType.of(
                     InitPosition.class,
-                    CommandCase.INIT_POSITION,
-                    (c, out) -> out.getInitPositionBuilder()
-                            .setPartition(c.partition())
+                    wire -> wire.getInitPositionBuilder(),
+                    (c, out) -> out.setPartition(c.partition())
                             .setGroupId(bytes(c.group()))
                             .setPosition(c.position()),
-                    in -> {
-                        var c = in.getInitPosition();
-                        return new InitPosition(c.getPartition(), uuid(c.getGroupId()), c.getPosition());
-                    },
+                    in -> new InitPosition(in.getPartition(), uuid(in.getGroupId()), in.getPosition()),
                     (c, context) -> init(c, context.timeMicros(), context.rows())),
             CommandType.of(
                     ClaimPosition.class,
-                    CommandCase.CLAIM_POSITION,
-                    (c, out) -> out.getClaimPositionBuilder()
-                            .setPartition(c.partition())
+                    wire -> wire.getClaimPositionBuilder(),
+                    (c, out) -> out.setPartition(c.partition())
                             .setGroupId(bytes(c.group()))
                             .setMemberId(bytes(c.member()))
                             .setOwnerEpoch(c.ownerEpoch()),
-                    in -> {
-                        var c = in.getClaimPosition();
-                        return new ClaimPosition(
-                                c.getPartition(), uuid(c.getGroupId()), uuid(c.getMemberId()), c.getOwnerEpoch());
-                    },
+                    in -> new ClaimPosition(
+                            in.getPartition(), uuid(in.getGroupId()), uuid(in.getMemberId()), in.getOwnerEpoch()),
                     (c, context) -> claim(c, context.rows())),
             CommandType.of(
                     CommitPosition.class,
-                    CommandCase.COMMIT_POSITION,
-                    (c, out) -> out.getCommitPositionBuilder()
-                            .setPartition(c.partition())
+                    wire -> wire.getCommitPositionBuilder(),
+                    (c, out) -> out.setPartition(c.partition())
                             .setGroupId(bytes(c.group()))
                             .setOwnerEpoch(c.ownerEpoch())
                             .setPosition(c.position())
                             .setLeaderEpoch(c.leaderEpoch())
                             .setMetadata(c.metadata())
                             .setChecked(c.checked()),
-                    in -> {
-                        var c = in.getCommitPosition();
-                        return new CommitPosition(
-                                c.getPartition(),
-                                uuid(c.getGroupId()),
-                                c.getOwnerEpoch(),
-                                c.getPosition(),
-                                c.getLeaderEpoch(),
-                                c.getMetadata(),
-                                c.getChecked());
-                    },
+                    in -> new CommitPosition(
+                            in.getPartition(),
+                            uuid(in.getGroupId()),
+                            in.getOwnerEpoch(),
+                            in.getPosition(),
+                            in.getLeaderEpoch(),
+                            in.getMetadata(),
+                            in.getChecked()),
                     (c, context) -> commit(c, context.timeMicros(), context.rows())),
             CommandType.of(
                     SetPosition.class,
-                    CommandCase.SET_POSITION,
-                    (c, out) -> out.getSetPositionBuilder()
-                            .setPartition(c.partition())
+                    wire -> wire.getSetPositionBuilder(),
+                    (c, out) -> out.setPartition(c.partition())
                             .setGroupId(bytes(c.group()))
                             .setOwnerEpoch(c.ownerEpoch())
                             .setPosition(c.position()),
-                    in -> {
-                        var c = in.getSetPosition();
-                        return new SetPosition(
-                                c.getPartition(), uuid(c.getGroupId()), c.getOwnerEpoch(), c.getPosition());
-                    },
+                    in -> new SetPosition(
+                            in.getPartition(), uuid(in.getGroupId()), in.getOwnerEpoch(), in.getPosition()),
                     (c, context) -> set(c, context.timeMicros(), context.rows())),
             CommandType.of(
                             StorePositions.class,
-                            CommandCase.STORE_POSITIONS,
+                            wire -> wire.getStorePositionsBuilder(),
                             PositionCommands::encodeStore,
-                            in -> {
-                                var c = in.getStorePositions();
-                                return new StorePositions(
-                                        uuid(c.getGroupId()),
-                                        c.getGeneration(),
-                                        map(c.getPositionsList(), PositionCommands::stored));
-                            },
+                            in -> new StorePositions(
+                                    uuid(in.getGroupId()),
+                                    in.getGeneration(),
+                                    map(in.getPositionsList(), PositionCommands::stored)),
                             (c, context) -> store(c, context.timeMicros(), context.rows()))
-                    .forwarded(
-                            ResultCase.POSITIONS_STORED,
-                            (r, out) -> out.getPositionsStoredBuilder(),
-                            in -> new PositionsStored()),
+                    .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()),
             CommandType.of(
                             DropPositions.class,
-                            CommandCase.DROP_POSITIONS,
-                            (c, out) -> out.getDropPositionsBuilder()
-                                    .setGroupId(bytes(c.group()))
+                            wire -> wire.getDropPositionsBuilder(),
+                            (c, out) -> out.setGroupId(bytes(c.group()))
                                     .addAllPartitions(map(c.partitions(), WireValues::wire)),
-                            in -> {
-                                var c = in.getDropPositions();
-                                return new DropPositions(
-                                        uuid(c.getGroupId()), map(c.getPartitionsList(), WireValues::partition));
-                            },
+                            in -> new DropPositions(
+                                    uuid(in.getGroupId()), map(in.getPartitionsList(), WireValues::partition)),
                             (c, context) -> drop(c, context.rows()))
-                    .forwarded(
-                            ResultCase.POSITIONS_STORED,
-                            (r, out) -> out.getPositionsStoredBuilder(),
-                            in -> new PositionsStored()));
+                    .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()));
 
     private PositionCommands() {}
 
@@ -362,12 +331,10 @@ public final class PositionCommands {
                 null);
     }
 
-    private static void encodeStore(StorePositions command, io.millrace.internal.v1.ShardCommand.Builder out) {
-        var list = out.getStorePositionsBuilder()
-                .setGroupId(bytes(command.group()))
-                .setGeneration(command.generation());
+    private static void encodeStore(StorePositions command, io.millrace.internal.v1.StorePositions.Builder out) {
+        out.setGroupId(bytes(command.group())).setGeneration(command.generation());
         for (StoredPosition one : command.positions()) {
-            list.addPositionsBuilder()
+            out.addPositionsBuilder()
                     .setPartition(wire(one.partition()))
                     .setPosition(one.position())
                     .setLeaderEpoch(one.leaderEpoch())

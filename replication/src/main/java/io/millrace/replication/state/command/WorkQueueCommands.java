@@ -3,12 +3,10 @@ package io.millrace.replication.state.command;
 import static io.millrace.replication.state.command.WireValues.bytes;
 import static io.millrace.replication.state.command.WireValues.uuid;
 
-import io.millrace.internal.v1.ExecuteResponse.ResultCase;
 import io.millrace.internal.v1.QueueCommand;
 import io.millrace.internal.v1.QueuePostponed;
 import io.millrace.internal.v1.QueuePurged;
 import io.millrace.internal.v1.QueueRewound;
-import io.millrace.internal.v1.ShardCommand.CommandCase;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
@@ -29,15 +27,15 @@ import org.jspecify.annotations.Nullable;
 final class WorkQueueCommands {
     static final List<CommandType<?, ?>> TYPES = List.of(CommandType.of(
                     OnQueue.class,
-                    CommandCase.QUEUE,
-                    (c, out) -> encode(c, out.getQueueBuilder()),
-                    in -> decode(in.getQueue()),
+                    wire -> wire.getQueueBuilder(),
+                    WorkQueueCommands::encode,
+                    in -> decode(in.build()),
                     (c, context) -> onQueue(c, context.timeMicros(), context.rows()))
             .forwardedIf(
                     c -> isForwardable(c.change()),
-                    ResultCase.QUEUE_CHANGED,
-                    (r, out) -> encodeResult(r.result(), out.getQueueChangedBuilder()),
-                    in -> new QueueChanged(decodeResult(in.getQueueChanged()))));
+                    wire -> wire.getQueueChangedBuilder(),
+                    (r, out) -> encodeResult(r.result(), out),
+                    in -> new QueueChanged(decodeResult(in.build()))));
 
     private WorkQueueCommands() {}
 
