@@ -100,7 +100,7 @@ final class QueueTopics {
     void deleteUnfinished() {
         core.partitions().image().topics().all().stream()
                 .filter(topic -> topic.queues().isEmpty()
-                        && !topic.isLeftToLeader()
+                        && topic.state() != Topic.State.DELETING
                         && self.equals(topic.foreignConfig().get(CREATOR)))
                 .forEach(topic -> {
                     var unused = run(() -> {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
@@ -24,7 +26,7 @@ import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
-import io.millrace.broker.metadata.topic.LedTopics;
+import io.millrace.broker.metadata.topic.PartitionReconciler;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.Namespace;
@@ -64,6 +66,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -76,7 +79,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Creations and deletions that a crash cuts at every step: the reconcile of the next start finishes them. */
+/** Creations and deletions that a crash cuts at every step: the reconciler finishes them after the next start. */
 final class TopicSagaTest {
     private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final QueueEntry QUEUE =
@@ -92,7 +95,12 @@ final class TopicSagaTest {
     private final class Life implements AutoCloseable {
         private final ShardLog metadataLog = log("metadata", metadataIndex);
         private final ShardLog dataLog = log("data", dataIndex);
-        private final MetadataView view = new MetadataView(() -> {});
+
+        /** False: the shard's leader does not reconcile, like one of an earlier release. */
+        private volatile boolean leaderReconciles = true;
+
+        private final LocalShards localShards = new LocalShards(this::reconciledShards);
+        private final MetadataView view = new MetadataView(localShards::changed);
         private final MetadataMachine machine = new MetadataMachine(metadataIndex, events());
         private final Shard shard = new Shard(
                 1, dataLog, dataIndex, ShardConfig.DEFAULT, Time.system(), System::nanoTime, ShardListener.NONE);
@@ -100,8 +108,8 @@ final class TopicSagaTest {
         private final LocalReplicatedLog<MetadataMachine.Applied> metadataLogged;
         private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
         private final ExecutorService calls = Executors.newSingleThreadExecutor();
+        private final ExecutorService steps = Executors.newSingleThreadExecutor();
         private final SharedChanges changes;
-        private final LedTopics led;
         private final MetadataShard metadata;
         private final Topics topics;
 
@@ -119,16 +127,26 @@ final class TopicSagaTest {
             shard.start(dataLogged);
             Partitions partitions = new Partitions(
                     metadata::image, id -> id == 1 ? shard : null, Routes.alone(1, id -> shard.leadership()));
+            ShardCommands commands =
+                    new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime);
+            PartitionReconciler reconciler = new PartitionReconciler(
+                    metadata,
+                    partitions,
+                    commands,
+                    created -> {},
+                    new CoordinatorThread(thread, Time.system(), System::nanoTime),
+                    steps);
             topics = new Topics(
                     metadata,
                     partitions,
-                    new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime),
+                    commands,
+                    reconciler,
                     new Topics.Limits(4, Placement.RANGES, 100, 150, 1 << 20),
                     new TopicConfigs(1 << 20, TopicRetention.defaults(Duration.ZERO, 0)),
                     new Random(1),
                     System::nanoTime);
             changes = new SharedChanges(metadata, calls);
-            led = new LedTopics(partitions, changes, created -> {}, thread, System::nanoTime);
+            reconciler.start(localShards);
             if (metadata.image().clusterId() == null) {
                 metadata.form(
                         new UUID(1, 1),
@@ -136,6 +154,24 @@ final class TopicSagaTest {
                                 new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),
                                 new ShardEntry(1, ShardEntry.Kind.DATA, List.of(1))));
             }
+        }
+
+        private List<Shard> reconciledShards() {
+            return leaderReconciles ? List.of(shard) : List.of();
+        }
+
+        private void setLeaderReconciles(boolean reconciles) {
+            leaderReconciles = reconciles;
+            localShards.changed();
+            drain(thread);
+        }
+
+        private NewTopic wanted(String name) {
+            return topics.checked(Caller.BROKER, new Topics.Request(name, 1, 1, Placement.MODULO, Map.of(), ""));
+        }
+
+        private Topic topic(String name) {
+            return Objects.requireNonNull(metadata.image().topic(Namespace.DEFAULT.qualify(name)));
         }
 
         private MetadataMachine.Events events() {
@@ -216,9 +252,9 @@ final class TopicSagaTest {
         }
 
         private void complete() {
-            led.changed();
-            await().until(() ->
-                    isCut() || metadata.image().topics().all().stream().noneMatch(Topic::isLeftToLeader));
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() ->
+                            isCut() || metadata.image().topics().all().stream().noneMatch(Topic::isPending));
         }
 
         private boolean isCut() {
@@ -230,6 +266,7 @@ final class TopicSagaTest {
         public void close() {
             thread.shutdownNow();
             calls.shutdownNow();
+            steps.shutdownNow();
             shard.close();
             metadataLog.close();
             dataLog.close();
@@ -347,7 +384,7 @@ final class TopicSagaTest {
             assertThat(cut.create()).as("the answer of a creation that was cut").isNull();
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
-            assertThat(next.topics.reconcile(TimeUnit.SECONDS.toNanos(3))).isZero();
+            next.complete();
             Topic topic = next.metadata.image().topic(Namespace.DEFAULT.qualify("flights"));
             if (topic == null) {
                 assertThat(next.shard.partitions()).isEmpty();
@@ -369,7 +406,7 @@ final class TopicSagaTest {
                     .doesNotContain("OK");
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
-            assertThat(next.topics.reconcile(LONG_NANOS)).isZero();
+            next.complete();
             List<Topic> topics = next.metadata.image().topics().all();
             assertThat(topics).allMatch(topic -> topic.state() == Topic.State.LIVE);
             assertThat(next.shard.partitions()).hasSize(2 * topics.size());
@@ -382,15 +419,118 @@ final class TopicSagaTest {
             life.metadata.raiseFormats(Formats.THIRD);
             Topic created = Objects.requireNonNull(life.create());
             TopicEntries entries = new TopicEntries(life.metadata);
-            // A request for more partitions fails after its first step, while an earlier saga sends its last step.
+            life.setLeaderReconciles(false);
+            // A request for more partitions fails after its first step, while the creation is confirmed again.
             entries.addPartitions(List.of(new TopicEntries.Growth(created, 7, Map.of())))
                     .forEach(ItemResult::get);
             entries.ready(List.of(created)).forEach(ItemResult::get);
+            life.setLeaderReconciles(true);
 
-            assertThat(life.topics.reconcile(LONG_NANOS)).isZero();
+            life.complete();
             assertThat(life.shard.partitions()).hasSize(7);
             assertThat(life.metadata.image().topics().all()).noneMatch(Topic::isGrowing);
         }
+    }
+
+    @Test
+    void formats2CreateAddedPartitionsAlthoughALateConfirmationCoversThem() {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.metadata.raiseFormats(Formats.SECOND);
+            Topic created = Objects.requireNonNull(
+                    life.topics.create(Caller.BROKER, requests(1, 2).get(0), false, System.nanoTime() + LONG_NANOS));
+            Runnable resume = pause(life.thread);
+            CompletableFuture<Topic> request = CompletableFuture.supplyAsync(
+                    () -> life.topics.addPartitions(Caller.BROKER, "t0", 7, false, System.nanoTime() + LONG_NANOS),
+                    life.calls);
+            await().until(() -> life.topic("t0").isGrowing());
+            new TopicEntries(life.metadata).ready(List.of(created)).forEach(ItemResult::get);
+            assertThat(life.topic("t0").isPending()).isFalse();
+            resume.run();
+
+            assertThat(request.join().partitions()).hasSize(7);
+            assertThat(life.shard.partitions()).hasSize(7);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1", "2", "3"})
+    void aRequestTakesOverFromALeaderThatDoesNotReconcile(int formats) {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.metadata.raiseFormats(formats);
+            life.setLeaderReconciles(false);
+            assertThat(life.create()).isNotNull();
+            assertThat(life.shard.partitions()).hasSize(5);
+            assertThat(life.delete()).isTrue();
+            assertThat(life.shard.partitions()).isEmpty();
+            assertThat(life.metadata.image().topics().all()).isEmpty();
+        }
+    }
+
+    @Test
+    void theMetadataLeaderTakesOverATopicThatNobodyReconciles() {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.setLeaderReconciles(false);
+            new TopicEntries(life.metadata)
+                    .create(List.of(life.wanted("abandoned")))
+                    .forEach(ItemResult::get);
+            life.complete();
+            assertThat(life.topic("abandoned").state()).isEqualTo(Topic.State.LIVE);
+            assertThat(life.shard.partitions()).hasSize(1);
+        }
+    }
+
+    @Test
+    void aPartitionThatIsCreatedAfterTheDeletionOfItsTopicIsDeletedAgain() {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            TopicEntries entries = new TopicEntries(life.metadata);
+            life.setLeaderReconciles(true);
+            Runnable resume = pause(life.steps);
+            entries.create(List.of(life.wanted("late"))).forEach(ItemResult::get);
+            drain(life.thread);
+            // Another broker deletes the topic while the creation of its partition is delayed.
+            entries.gone(List.of(
+                            entries.delete(List.of(life.topic("late"))).get(0).get()))
+                    .forEach(ItemResult::get);
+            int before = life.dataLogged.entries().size();
+            resume.run();
+
+            await().until(() -> life.dataLogged.entries().size() == before + 2
+                    && life.shard.partitions().isEmpty());
+        }
+    }
+
+    @Test
+    void declaredQueuesShareLogEntries() {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.metadata.raiseFormats(Formats.THIRD);
+            List<NewTopic> topics = IntStream.range(0, 2_000)
+                    .mapToObj(number -> life.wanted("t" + number))
+                    .toList();
+            Runnable resume = pause(life.calls);
+            List<? extends CompletableFuture<?>> declares = topics.stream()
+                    .map(topic -> life.changes.declare(
+                            topic,
+                            new QueueEntry(topic.id(), topic.name(), QueueEntry.State.LIVE, true, QUEUE.settings())))
+                    .toList();
+            resume.run();
+            declares.forEach(CompletableFuture::join);
+            life.complete();
+
+            assertThat(life.shard.partitions()).hasSize(2_000);
+            assertThat(life.dataLogged.entries()).hasSizeLessThan(40);
+            assertThat(life.metadataLogged.entries()).hasSizeLessThan(40);
+        }
+    }
+
+    /** Blocks the only thread of an executor until the returned task runs. */
+    private static Runnable pause(Executor executor) {
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        executor.execute(resumed.orTimeout(60, TimeUnit.SECONDS)::join);
+        return () -> resumed.complete(true);
+    }
+
+    private static void drain(Executor executor) {
+        CompletableFuture.runAsync(() -> {}, executor).join();
     }
 
     @CutAtEachStep
@@ -408,7 +548,7 @@ final class TopicSagaTest {
                     .isThrownBy(() -> cut.topics.addPartitions(Caller.BROKER, "flights", 5, false, cut.deadline()));
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
-            assertThat(next.topics.reconcile(TimeUnit.SECONDS.toNanos(3))).isZero();
+            next.complete();
             Topic topic = Objects.requireNonNull(next.metadata.image().topic(Namespace.DEFAULT.qualify("flights")));
             assertThat(topic.isGrowing()).isFalse();
             assertThat(topic.partitions()).hasSizeBetween(2, 5);
@@ -482,7 +622,7 @@ final class TopicSagaTest {
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
             if (isCut) {
-                assertThat(next.topics.reconcile(LONG_NANOS)).isZero();
+                next.complete();
             } else {
                 next.topics.delete(Caller.BROKER, "flights", System.nanoTime() + LONG_NANOS);
                 assertThat(next.dataLogged.entries()).as("pieces").hasSizeGreaterThan(2);
@@ -509,7 +649,7 @@ final class TopicSagaTest {
             assertThat(cut.delete()).isFalse();
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
-            assertThat(next.topics.reconcile(TimeUnit.SECONDS.toNanos(3))).isZero();
+            next.complete();
             Topic topic = next.metadata.image().topic(Namespace.DEFAULT.qualify("flights"));
             if (topic == null) {
                 assertThat(next.shard.partitions()).isEmpty();

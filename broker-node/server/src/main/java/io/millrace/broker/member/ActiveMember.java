@@ -88,7 +88,7 @@ public final class ActiveMember implements AutoCloseable {
                 this::moveFailures,
                 nanos);
         this.follower = new MetadataFollower(
-                membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaVersion);
+                membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, membership.leaders(), membership.peers(), self, nanos);
         this.balance = new LeaderBalance(self, own, view::image, broker -> presence(broker, nanos), nanos);
         this.search = new LeaderSearch(
@@ -134,9 +134,9 @@ public final class ActiveMember implements AutoCloseable {
         return placement.failures();
     }
 
-    private long replicaVersion() {
+    private ClusterImage replicaImage() {
         MetadataReplica replica = own.metadata();
-        return replica == null ? -1 : replica.image().version();
+        return replica == null ? ClusterImage.EMPTY : replica.image();
     }
 
     private boolean leadsMetadata() {
@@ -208,11 +208,10 @@ public final class ActiveMember implements AutoCloseable {
     }
 
     /**
-     * Handles changed metadata, here or at its leader: notifies the leader or the followers, and opens streams to new
+     * Handles changed metadata, here or at its leader: notifies the followers, and opens streams to new
      * brokers. Does not block.
      */
     public void metadataAdvanced() {
-        follower.advanced();
         membership.server().metadataChanged();
         membership.connect();
     }

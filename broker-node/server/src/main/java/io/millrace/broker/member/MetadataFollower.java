@@ -8,11 +8,9 @@ import io.millrace.broker.peer.MetadataStream;
 import io.millrace.broker.peer.PeerClient;
 import io.millrace.error.FaultException;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,39 +23,35 @@ final class MetadataFollower implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
 
     /** Maximum time until the end of a stream is detected. */
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
-    /** Delays the check whether the replica lags, by a third of the time for which a change waits for a broker. */
-    private static final Executor AFTER_GRACE =
-            CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final LeaderTable leaders;
     private final PeerClient peers;
     private final MetadataView view;
     private final int self;
     private final BooleanSupplier leadsHere;
-    private final LongSupplier replicaVersion;
+    private final Supplier<ClusterImage> replicaImage;
     private final Thread thread;
     private volatile @Nullable MetadataStream stream;
 
     /** The leader that the stream is from. */
     private volatile LeaderTable.@Nullable Leader followed;
 
-    /** @param replicaVersion -1: this broker has no replica */
+    /** @param replicaImage {@link ClusterImage#EMPTY} if this broker has no replica */
     MetadataFollower(
             LeaderTable leaders,
             PeerClient peers,
             MetadataView view,
             int self,
             BooleanSupplier leadsHere,
-            LongSupplier replicaVersion) {
+            Supplier<ClusterImage> replicaImage) {
 
         this.leaders = leaders;
         this.peers = peers;
         this.view = view;
         this.self = self;
         this.leadsHere = leadsHere;
-        this.replicaVersion = replicaVersion;
+        this.replicaImage = replicaImage;
         this.thread = new Thread(this::run, "metadata-follower");
         this.thread.setDaemon(true);
     }
@@ -75,20 +69,12 @@ final class MetadataFollower implements AutoCloseable {
                         && Objects.equals(followed, leaders.leader(ShardEntry.METADATA_SHARD)));
     }
 
-    /** Notifies the leader that this broker shows a newer version. Does not block. */
-    void advanced() {
-        MetadataStream open = stream;
-        if (open != null) {
-            open.advanced();
-        }
-    }
-
     private void run() {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 long seen = leaders.version();
                 follow(leaders.leader(ShardEntry.METADATA_SHARD));
-                leaders.awaitChange(seen, LOOK_NANOS);
+                leaders.awaitChange(seen, CHECK_NANOS);
             }
         } catch (InterruptedException e) {
             // Closed.
@@ -110,30 +96,12 @@ final class MetadataFollower implements AutoCloseable {
         if (open == null) {
             try {
                 followed = leader;
-                stream = peers.watch(leader.broker(), new MetadataStream.Listener() {
-                    @Override
-                    public void image(ClusterImage image) {
-                        view.offer(image);
-                    }
-
-                    @Override
-                    public ClusterImage shown() {
-                        return view.image();
-                    }
-
-                    @Override
-                    public long replicaVersion() {
-                        return replicaVersion.getAsLong();
-                    }
-
-                    @Override
-                    public void afterGrace(Runnable check) {
-                        AFTER_GRACE.execute(check);
-                    }
-                });
-                advanced(); // the first image may have arrived before the field was set
+                stream = peers.watch(leader.broker(), new MetadataStream(view::offer, replicaImage));
             } catch (FaultException e) {
-                LOG.debug("The metadata cannot be followed from broker {} yet: {}", leader.broker(), e.getMessage());
+                LOG.debug(
+                        "Failed to open the metadata stream from broker {}; will retry: {}",
+                        leader.broker(),
+                        e.getMessage());
             }
         }
     }

@@ -6,49 +6,33 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.ImageParts;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream of the metadata from its leader. While this broker's own replica keeps up, the stream only carries
- * versions: the leader announces them, and this broker confirms them. If the replica does not reach an announced version
- * within a grace period, the stream carries the changes again. Parts arrive on the connection's thread, one after another;
- * any thread may call the other methods.
+ * One stream of the metadata from its leader. It carries the whole image first, and then the changes. This broker confirms
+ * each version. Parts arrive on the connection's thread, one after another; any thread may call the other methods.
  */
 public final class MetadataStream implements StreamObserver<MetadataPart>, AutoCloseable {
-    /** Receives the events of the stream. Must not block. */
-    public interface Listener {
-        /** Shows the image, which is visible on this broker once this returns. */
-        void image(ClusterImage image);
-
-        /** Returns the image that this broker shows, which may be that of its own replica. */
-        ClusterImage shown();
-
-        /** Returns the version of this broker's replica; -1: it has none. */
-        long replicaVersion();
-
-        /** Runs a check after the grace period. */
-        void afterGrace(Runnable check);
-    }
-
-    private final Listener listener;
+    private final Consumer<ClusterImage> onImage;
+    private final Supplier<ClusterImage> replicaImage;
+    private final ImageParts parts = new ImageParts();
     private final Object lock = new Object();
 
     @GuardedBy("lock")
     private @Nullable StreamObserver<WatchMetadataRequest> requests;
 
-    @GuardedBy("lock")
-    private boolean followsReplica;
-
-    /** The last version that was sent to the leader. */
-    @GuardedBy("lock")
-    private long confirmed = -1;
-
-    private volatile ImageParts parts = new ImageParts();
     private volatile boolean hasImage;
     private volatile boolean isEnded;
 
-    MetadataStream(Listener listener) {
-        this.listener = listener;
+    /**
+     * @param onImage makes an image visible on this broker before it returns; must not block
+     * @param replicaImage returns the image of this broker's replica; {@link ClusterImage#EMPTY} if it has none
+     */
+    public MetadataStream(Consumer<ClusterImage> onImage, Supplier<ClusterImage> replicaImage) {
+        this.onImage = onImage;
+        this.replicaImage = replicaImage;
     }
 
     void begin(StreamObserver<WatchMetadataRequest> call) {
@@ -60,14 +44,13 @@ public final class MetadataStream implements StreamObserver<MetadataPart>, AutoC
 
     @GuardedBy("lock")
     private void confirm(long version) {
-        confirmed = version;
+
         try {
             StreamObserver<WatchMetadataRequest> call = requests;
             if (call != null && !isEnded) {
                 call.onNext(WatchMetadataRequest.newBuilder()
                         .setVersion(version)
                         .setTakesChanges(true)
-                        .setFollowsReplica(followsReplica)
                         .build());
             }
         } catch (IllegalStateException e) {
@@ -87,50 +70,14 @@ public final class MetadataStream implements StreamObserver<MetadataPart>, AutoC
 
     @Override
     public void onNext(MetadataPart part) {
-        if (part.getAnnouncement()) {
-            long version = part.getVersion();
-            if (listener.shown().version() < version) {
-                listener.afterGrace(() -> requestChangesUnlessShown(version));
-            }
-            return;
-        }
-        ImageParts joining = parts;
-        ClusterImage image = joining.add(part);
+        parts.share(replicaImage.get());
+        ClusterImage image = parts.add(part);
         if (image != null) {
-            listener.image(image);
-            joining.share(listener.shown());
+            onImage.accept(image);
+            parts.share(replicaImage.get());
             hasImage = true;
-            received(image.version());
-        }
-    }
-
-    private void received(long version) {
-        synchronized (lock) {
-            followsReplica = listener.replicaVersion() >= version;
-            if (followsReplica) {
-                parts = new ImageParts(); // releases the streamed topics
-            }
-            confirm(followsReplica ? listener.shown().version() : version);
-        }
-    }
-
-    /** Confirms the version that this broker shows now, if it follows its replica. Does not block. */
-    public void advanced() {
-        synchronized (lock) {
-            long version = listener.shown().version();
-            if (followsReplica && version > confirmed) {
-                confirm(version);
-            }
-        }
-    }
-
-    private void requestChangesUnlessShown(long announced) {
-        synchronized (lock) {
-            ClusterImage shown = listener.shown();
-            if (followsReplica && shown.version() < announced) {
-                followsReplica = false;
-                parts = new ImageParts(shown);
-                confirm(shown.version());
+            synchronized (lock) {
+                confirm(image.version());
             }
         }
     }

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The brokers that follow the metadata from this one, its leader. Each broker is sent the newest image once it has
  * shown the previous one. So a slow broker has at most one image in flight. After the first image, only changes are
- * sent. A broker whose own replica keeps up is only sent announcements of versions. The stream of a broker that is
- * no longer a member ends after one last image. Thread safe.
+ * sent. The stream of a broker that is no longer a member ends after one last image. Thread safe.
  */
 final class MetadataWatchers {
     private final Supplier<ClusterImage> leadersImage;
@@ -56,12 +55,8 @@ final class MetadataWatchers {
         private long shown = -1;
         private long sent = -1;
         private ClusterImage sentImage = ClusterImage.EMPTY;
-
-        /** The newest image that the broker is known to have. */
-        private ClusterImage shownImage = ClusterImage.EMPTY;
-
         private boolean takesChanges;
-        private boolean followsReplica;
+
         private boolean isBegun;
         private boolean isSlow;
         private boolean isEnded;
@@ -76,13 +71,8 @@ final class MetadataWatchers {
             lock.lock();
             try {
                 shown = Math.max(shown, request.getVersion());
-                takesChanges = request.getTakesChanges();
-                noteShown(sentImage);
-                if (followsReplica && !request.getFollowsReplica()) { // the replica lags
-                    sent = shown;
-                    sentImage = shownImage.version() == shown ? shownImage : ClusterImage.EMPTY;
-                }
-                followsReplica = request.getFollowsReplica();
+                // A broker of an earlier release discards the streamed image while it follows its replica.
+                takesChanges = request.getTakesChanges() && !request.getFollowsReplica();
                 isBegun = true;
                 isSlow = false;
                 acked.signalAll();
@@ -90,16 +80,6 @@ final class MetadataWatchers {
                 lock.unlock();
             }
             executor.execute(this::sendNewest);
-        }
-
-        /** Also releases older images, which would keep deleted topics in memory. */
-        private void noteShown(ClusterImage image) {
-            if (image.version() == shown) {
-                shownImage = image;
-                if (followsReplica && sent <= shown) {
-                    sentImage = image;
-                }
-            }
         }
 
         private void sendNewest() {
@@ -125,7 +105,7 @@ final class MetadataWatchers {
         private void send(ClusterImage image, boolean isLast) {
             lock.lock();
             try {
-                noteShown(image);
+
                 // The first image is sent even where the caller has it already: the caller needs to know that it is the
                 // leader's.
                 boolean isNews = sent < 0 || image.version() > Math.max(shown, sent);
@@ -133,15 +113,8 @@ final class MetadataWatchers {
                     return;
                 }
                 sent = image.version();
-                if (followsReplica && !isLast) {
-                    responses.onNext(MetadataPart.newBuilder()
-                            .setVersion(sent)
-                            .setAnnouncement(true)
-                            .build());
-                } else {
-                    ImageParts.split(image, takesChanges && !isLast ? sentImage : ClusterImage.EMPTY)
-                            .forEach(responses::onNext);
-                }
+                ImageParts.split(image, takesChanges && !isLast ? sentImage : ClusterImage.EMPTY)
+                        .forEach(responses::onNext);
                 sentImage = image;
             } catch (RuntimeException e) {
                 isEnded = true;

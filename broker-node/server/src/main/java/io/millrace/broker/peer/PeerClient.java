@@ -237,8 +237,7 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
     }
 
     /** Follows the metadata from its leader, until the stream ends or is closed. Faults: the leader is not known. */
-    public MetadataStream watch(int broker, MetadataStream.Listener listener) throws FaultException {
-        MetadataStream stream = new MetadataStream(listener);
+    public MetadataStream watch(int broker, MetadataStream stream) throws FaultException {
         stream.begin(PeerServiceGrpc.newStub(channel(broker)).watchMetadata(stream));
         return stream;
     }

@@ -4,13 +4,10 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.lifecycle.Changes;
-import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.member.MissingListeners;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataView;
-import io.millrace.broker.metadata.replica.SharedChanges;
-import io.millrace.broker.metadata.topic.LedTopics;
 import io.millrace.broker.net.ConnectionBudget;
 import io.millrace.broker.ops.NewProblems;
 import io.millrace.broker.queue.admin.DeadLetterTrigger;
@@ -35,7 +32,6 @@ public final class BackgroundWork {
     public static void start(Host host, OwnReplicas own, CoreParts built) {
         Core core = built.core();
         ScheduledExecutorService timers = built.timers();
-        completeQueues(host, core);
         freeFinishedMessages(host.config(), core, own.shards(), timers);
         reconcile(core, own, timers);
         copyDeadLetters(
@@ -45,37 +41,17 @@ public final class BackgroundWork {
     }
 
     /**
-     * Completes changes of topics, groups and queues that a crash interrupted. It runs at the start and then
+     * Completes changes of groups and queues that a crash interrupted. It runs at the start and then
      * periodically, for changes that a fault interrupted. Only the leaders of their shards do this.
      */
     private static void reconcile(Core core, OwnReplicas own, ScheduledExecutorService timers) {
-        every(Duration.ZERO, RECONCILE_EVERY, timers, "Reconciling topics, groups and queues", () -> {
-            if (own.leads(ShardEntry.METADATA_SHARD)) {
-                core.topics().reconcile(CoreParts.METADATA_TIMEOUT.toNanos());
-            }
+        every(Duration.ZERO, RECONCILE_EVERY, timers, "Reconciling groups and queues", () -> {
             core.groups().admin().reconcile(CoreParts.METADATA_TIMEOUT.toNanos());
             core.groups().expiry().run();
             if (own.leads(ShardEntry.METADATA_SHARD)) {
                 core.queues().admin().reconcile(CoreParts.METADATA_TIMEOUT.toNanos());
             }
         });
-    }
-
-    /**
-     * Creates and deletes the partitions of queues that one command declared or deleted, in shards that are led here.
-     */
-    private static void completeQueues(Host host, Core core) {
-        StartedParts parts = host.parts();
-        Changes changes = host.changes();
-        LedTopics topics = new LedTopics(
-                core.partitions(),
-                new SharedChanges(core.metadata(), parts.pool("topic-changes", 1)),
-                core.queues().dispatch()::created,
-                parts.stateThread("topics", host.environment().time()),
-                host.nanos());
-        changes.onMetadata(topics::changed);
-        changes.onLeadership((shard, leadership) -> topics.changed());
-        topics.changed();
     }
 
     /** Has finished messages deleted while a disk is nearly full. */

@@ -24,6 +24,7 @@ import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
+import io.millrace.broker.metadata.topic.PartitionReconciler;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.Metrics;
@@ -66,6 +67,7 @@ public record CoreParts(
     private static final int READER_THREADS = 4;
     private static final int CHECK_THREADS = 10;
     private static final int GROUP_THREADS = 16;
+    private static final int TOPIC_THREADS = 16;
     private static final int DECLARE_THREADS = 4;
 
     public static CoreParts build(Host host, ClusterRole role) {
@@ -95,10 +97,23 @@ public record CoreParts(
         MetadataShard shared = role.metadata();
         ShardCommands toShards =
                 new ShardCommands(partitions, host.config().limits().groups(), role.leaders(), nanos);
+        LocalShards localShards = localShards(host.changes(), shards);
+        RecordLoader loader = new RecordLoader(admission, readers);
+        QueueDispatch dispatch = QueueDispatch.start(
+                partitions, new CoordinatorThread(queueThread, environment.time(), nanos), localShards, loader);
+        PartitionReconciler reconciler = new PartitionReconciler(
+                shared,
+                partitions,
+                toShards,
+                dispatch::created,
+                new CoordinatorThread(parts.stateThread("topics", environment.time()), environment.time(), nanos),
+                parts.pool("topic-changes", TOPIC_THREADS));
+        reconciler.start(localShards);
         Topics topics = new Topics(
                 shared,
                 partitions,
                 toShards,
+                reconciler,
                 new Topics.Limits(
                         config.defaults().partitions(),
                         config.defaults().isPlacedByModulo() ? Placement.MODULO : Placement.RANGES,
@@ -119,10 +134,8 @@ public record CoreParts(
                 metrics.times("millrace.produce", "From a batch's arrival to its acknowledgement"));
         PlainRecords plain = new PlainRecords(partitions, topics, appends, environment.time(), nanos);
         QueueAdmin queues = new QueueAdmin(shared, partitions, toShards, environment.random(), nanos);
-        RecordLoader loader = new RecordLoader(admission, readers);
         Groups groups = new Groups(partitions, toShards, environment.random());
         Fetches fetches = new Fetches(partitions, groups, nanos, readers, timers, BrokerMetrics.reads(metrics));
-        LocalShards localShards = localShards(host.changes(), shards);
         GroupCore grouped = GroupCore.of(
                 partitions,
                 groups,
@@ -135,8 +148,6 @@ public record CoreParts(
                 environment.time(),
                 nanos,
                 environment.random());
-        QueueDispatch dispatch = QueueDispatch.start(
-                partitions, new CoordinatorThread(queueThread, environment.time(), nanos), localShards, loader);
         ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
         new OwnErasures(shards, nanos).register(role.leaders());
         Authentication authentication = Authentication.build(host, shared, passwords, timers);

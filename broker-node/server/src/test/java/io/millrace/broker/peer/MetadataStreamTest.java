@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.ImageParts;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
@@ -24,45 +26,26 @@ final class MetadataStreamTest {
     /** The image after each entry of the log. */
     private final List<ClusterImage> log = new ArrayList<>(List.of(ClusterImageTest.formed(2)));
 
+    /** Equal images that share no topics with the leader's. */
+    private final List<ClusterImage> replicaLog = new ArrayList<>(log);
+
     private int appliedByLeader;
     private int appliedByReplica;
 
     private final Queue<WatchMetadataRequest> requests = new ArrayDeque<>();
     private final Queue<MetadataPart> parts = new ArrayDeque<>();
-    private final Queue<Runnable> checks = new ArrayDeque<>();
     private int streamedTopics;
 
     private final MetadataView view = new MetadataView(() -> {});
     private final MetadataWatchers watchers =
             new MetadataWatchers(() -> log.get(appliedByLeader), Runnable::run, new PeerErrors(1));
     private final StreamObserver<WatchMetadataRequest> leader = watchers.add(new Collected<>(parts), () -> null);
-    private final MetadataStream stream = new MetadataStream(new MetadataStream.Listener() {
-        @Override
-        public void image(ClusterImage image) {
-            assertThat(log).contains(image);
-            show(image);
-        }
-
-        @Override
-        public ClusterImage shown() {
-            return view.image();
-        }
-
-        @Override
-        public long replicaVersion() {
-            return log.get(appliedByReplica).version();
-        }
-
-        @Override
-        public void afterGrace(Runnable check) {
-            checks.add(check);
-        }
-    });
-
-    private void show(ClusterImage image) {
-        view.offer(image);
-        stream.advanced();
-    }
+    private final MetadataStream stream = new MetadataStream(
+            image -> {
+                assertThat(log).contains(image);
+                view.offer(image);
+            },
+            () -> replicaLog.get(appliedByReplica));
 
     private void begin() {
         stream.begin(new Collected<>(requests));
@@ -70,12 +53,14 @@ final class MetadataStreamTest {
 
     /** Commits an entry that creates a topic, or deletes it if it exists. */
     private void commit(long topic) {
-        ClusterImage last = log.get(log.size() - 1);
         UUID id = ClusterImageTest.topic(topic, "any", 1).id();
-        log.add(
-                last.topic(id) == null
-                        ? changed(last.create(ClusterImageTest.topic(topic, "topic-" + topic, 1)))
-                        : changed(changed(last.delete(id)).gone(id)));
+        for (List<ClusterImage> images : List.of(log, replicaLog)) {
+            ClusterImage last = images.get(images.size() - 1);
+            images.add(
+                    last.topic(id) == null
+                            ? changed(last.create(ClusterImageTest.topic(topic, "topic-" + topic, 1)))
+                            : changed(changed(last.delete(id)).gone(id)));
+        }
     }
 
     private void leaderApplies() {
@@ -85,7 +70,7 @@ final class MetadataStreamTest {
 
     private void replicaApplies() {
         appliedByReplica = Math.min(log.size() - 1, appliedByReplica + 1);
-        show(log.get(appliedByReplica));
+        view.offer(replicaLog.get(appliedByReplica));
     }
 
     private void requestArrives() {
@@ -101,17 +86,10 @@ final class MetadataStreamTest {
         }
     }
 
-    private void graceEnds() {
-        if (!checks.isEmpty()) {
-            checks.remove().run();
-        }
-    }
-
     private void settle() {
-        while (!requests.isEmpty() || !parts.isEmpty() || !checks.isEmpty()) {
+        while (!requests.isEmpty() || !parts.isEmpty()) {
             requestArrives();
             partArrives();
-            graceEnds();
         }
     }
 
@@ -122,48 +100,43 @@ final class MetadataStreamTest {
                 .isTrue();
     }
 
-    /** Commits topics that the replica applies before the grace period ends. */
-    private void keepUp(int from, int to) throws InterruptedException {
-        for (int topic = from; topic < to; topic++) {
-            commit(topic);
-            leaderApplies();
-            partArrives();
-            replicaApplies();
-            settle();
-            assertShownAndConfirmed();
-        }
-    }
-
     @Test
-    void noTopicsAreStreamedWhileTheReplicaKeepsUp() throws InterruptedException {
+    void eachTopicIsStreamedOnceAndSharedWithTheReplica() throws InterruptedException {
         begin();
         settle();
-        keepUp(0, 10);
-        assertThat(streamedTopics).isZero();
-    }
-
-    @Test
-    void onlyTheMissingChangesAreStreamedWhileTheReplicaLags() throws InterruptedException {
-        begin();
-        settle();
-        keepUp(0, 10);
-
-        for (int topic = 10; topic < 13; topic++) {
+        for (int topic = 0; topic < 10; topic++) {
             commit(topic);
             leaderApplies();
             settle();
             assertShownAndConfirmed();
-        }
-        assertThat(streamedTopics).isEqualTo(3);
-
-        commit(13);
-        leaderApplies();
-        while (appliedByReplica < appliedByLeader) {
             replicaApplies();
         }
-        settle();
-        keepUp(14, 20);
-        assertThat(streamedTopics).as("after the replica has caught up").isEqualTo(4);
+
+        assertThat(streamedTopics).isEqualTo(10);
+        List<Topic> stored = replicaLog.get(9).topics().all();
+        assertThat(stored)
+                .hasSize(9)
+                .allSatisfy(topic -> assertThat(view.image().topic(topic.id())).isSameAs(topic));
+    }
+
+    /** A broker of the previous release discards the streamed image when it reports that it follows its replica. */
+    @Test
+    void aBrokerThatFollowsItsReplicaReceivesWholeImages() {
+        leader.onNext(WatchMetadataRequest.newBuilder()
+                .setVersion(-1)
+                .setTakesChanges(true)
+                .build());
+        for (int topic = 0; topic < 3; topic++) {
+            leader.onNext(WatchMetadataRequest.newBuilder()
+                    .setVersion(parts.remove().getVersion())
+                    .setTakesChanges(true)
+                    .setFollowsReplica(true)
+                    .build());
+            commit(topic);
+            leaderApplies();
+
+            assertThat(new ImageParts().add(parts.element())).isEqualTo(log.get(appliedByLeader));
+        }
     }
 
     @Seeds(200)
@@ -178,8 +151,7 @@ final class MetadataStreamTest {
                 this::requestArrives,
                 this::requestArrives,
                 this::partArrives,
-                this::partArrives,
-                this::graceEnds);
+                this::partArrives);
         begin();
         for (int round = 0; round < 20; round++) {
             for (int i = random.nextInt(30); i > 0; i--) {

@@ -53,15 +53,6 @@ final class MetadataWatchersTest {
         assertThat(received.failure()).hasMessageContaining("was removed");
     }
 
-    @Test
-    void changesWithoutUsersDoNotKeepThoseOfTheReplica() {
-        ClusterImage next = ClusterImageTest.changed(image.takeProducerIds(1)).withoutAccess();
-
-        assertThat(new ImageParts(image)
-                        .add(ImageParts.split(next, image.withoutAccess()).get(0)))
-                .isEqualTo(next);
-    }
-
     private @Nullable ClusterImage received() {
         Queue<MetadataPart> parts = new ArrayDeque<>();
         Collected<MetadataPart> received = new Collected<>(parts);

@@ -20,7 +20,7 @@ import java.util.concurrent.Executor;
 
 /**
  * Creates and deletes queues that have a topic of their own, each by one command. The queue can be used at once, and
- * the leader of its shard creates the partition: see {@link io.millrace.broker.metadata.topic.LedTopics}. A cluster with
+ * the leader of its shard creates the partition: see {@link io.millrace.broker.metadata.topic.PartitionReconciler}. A cluster with
  * formats 1 needs several steps. Thread safe; nothing blocks. A {@link FaultException} is thrown for a bad request, and
  * fails the future otherwise.
  *

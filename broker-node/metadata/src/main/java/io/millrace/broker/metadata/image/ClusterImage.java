@@ -148,7 +148,7 @@ public record ClusterImage(
                     placement,
                     config,
                     foreignConfig,
-                    List.of(Topic.DECLARED),
+                    List.of(Topic.Feature.DECLARED.stored),
                     beside,
                     epochBases);
         }

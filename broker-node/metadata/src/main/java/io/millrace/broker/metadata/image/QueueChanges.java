@@ -42,7 +42,7 @@ public final class QueueChanges {
 
     /**
      * Creates a topic with one partition and its only queue, both LIVE. The leader of the partition's shard creates the
-     * partition: see {@link Topic#isLeftToLeader}.
+     * partition: see {@link Topic#isPending}.
      */
     public static Outcome declare(ClusterImage image, NewTopic topic, QueueEntry queue) {
         Topic known = image.queueTopic(topic.namespace().qualify(queue.name()));

@@ -16,7 +16,7 @@ import java.util.UUID;
  * @param partitions by number, without gaps, never reused
  * @param config settings that were set; {@link TopicConfig} has the defaults
  * @param foreignConfig of another protocol, stored verbatim
- * @param features marks of the topic: {@link #DECLARED}, {@link #GROWING}, {@link #DROPPED}
+ * @param features the stored names of its {@link Feature}s; unknown names are kept
  * @param queues its work queues, by name; they are deleted with it
  */
 public record Topic(
@@ -32,13 +32,21 @@ public record Topic(
         List<String> features,
         Map<String, QueueEntry> queues) {
 
-    /** The topic was created together with its queue. */
-    static final String DECLARED = "declared";
-    /** Partitions were added, and not all shards have created theirs. */
-    private static final String GROWING = "growing";
+    /** A flag of a topic. Its stored name is part of the storage format. */
+    enum Feature {
+        /** The topic was created together with its queue. */
+        DECLARED("declared"),
+        /** The topic is LIVE, and a shard may not have created all its partitions yet. */
+        GROWING("growing"),
+        /** The topic was deleted with its only queue. Only earlier releases read this flag. */
+        DROPPED("dropped");
 
-    /** The topic was deleted with its only queue. */
-    private static final String DROPPED = "dropped";
+        final String stored;
+
+        Feature(String stored) {
+            this.stored = stored;
+        }
+    }
 
     public Topic {
         partitions = EvenPartitions.compact(partitions);
@@ -112,7 +120,7 @@ public record Topic(
 
     /** Returns the topic with more partitions, which shards have to create. */
     Topic growing(List<Partition> next) {
-        return with(state, next, List.of(GROWING), queues); // a topic that grows has no other mark
+        return with(state, next, List.of(Feature.GROWING.stored), queues); // a topic that grows has no other flag
     }
 
     /** Returns the new topic as LIVE with its only queue. Its partition is not created yet. */
@@ -120,13 +128,16 @@ public record Topic(
         return with(
                 State.LIVE,
                 partitions,
-                ImmutableList.<String>builder().addAll(features).add(GROWING).build(),
+                ImmutableList.<String>builder()
+                        .addAll(features)
+                        .add(Feature.GROWING.stored)
+                        .build(),
                 Map.of(queue.name(), queue));
     }
 
     /** Returns the topic as DELETING, without its queue. */
     Topic dropped() {
-        return with(State.DELETING, partitions, List.of(DROPPED), Map.of());
+        return with(State.DELETING, partitions, List.of(Feature.DROPPED.stored), Map.of());
     }
 
     /**
@@ -134,15 +145,12 @@ public record Topic(
      * or with settings of another protocol, since programs create thousands of them.
      */
     public boolean hasLazyMetrics() {
-        return features.contains(DECLARED) || !foreignConfig.isEmpty();
+        return has(Feature.DECLARED) || !foreignConfig.isEmpty();
     }
 
-    /**
-     * Whether the leader of its shard creates or deletes the topic's only partition. For all other topics, the broker
-     * that received the request does that.
-     */
-    public boolean isLeftToLeader() {
-        return features.contains(DROPPED) || (state == State.LIVE && isGrowing() && partitions.size() == 1);
+    /** Whether partitions of the topic may still have to be created or deleted in a shard. */
+    public boolean isPending() {
+        return state != State.LIVE || isGrowing();
     }
 
     /** Returns the topic after its shards have created all partitions. */
@@ -150,13 +158,19 @@ public record Topic(
         return with(
                 State.LIVE,
                 partitions,
-                features.stream().filter(mark -> !mark.equals(GROWING)).toList(),
+                features.stream()
+                        .filter(name -> !name.equals(Feature.GROWING.stored))
+                        .toList(),
                 queues);
     }
 
-    /** Whether partitions were added that a shard may not have created yet. */
+    /** Whether the topic is usable although a shard may not have created all its partitions yet. */
     public boolean isGrowing() {
-        return features.contains(GROWING);
+        return has(Feature.GROWING);
+    }
+
+    private boolean has(Feature feature) {
+        return features.contains(feature.stored);
     }
 
     public Topic withQueues(Map<String, QueueEntry> next) {

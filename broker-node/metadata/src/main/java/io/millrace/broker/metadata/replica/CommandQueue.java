@@ -13,20 +13,13 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Commands that wait to be written to the metadata's log. One entry is written at a time, and the commands that arrive
  * meanwhile are the next one, since an entry costs much more than a command. Thread safe.
- *
- * <p>Callers that make many changes send the next one when they have their answer. So after an entry with many commands,
- * the next entry waits briefly until as many have arrived again. Otherwise the first caller would take an entry of
- * its own, and the callers would split into groups that wait for each other.
  */
 final class CommandQueue {
     private static final int MAX_IN_ENTRY = 500;
@@ -36,27 +29,14 @@ final class CommandQueue {
 
     private static final int MAX_WAITING = 10_000;
 
-    /** An entry with this number of commands is a burst. */
-    private static final int BURST = 8;
-
-    /** Maximum wait for the next burst, from the answers to the last one. */
-    private static final long BURST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
-
     /** The room that a command takes in an entry beside its own bytes. */
     private static final int COMMAND_OVERHEAD = 8;
 
     private final Log log;
     private final Executor executor;
-    private final LongSupplier nanos;
+
     private final Queue<Waiting> waiting = new ArrayBlockingQueue<>(MAX_WAITING);
     private final AtomicBoolean isWriting = new AtomicBoolean();
-
-    /** The number of commands that ends the wait for the next burst; 0: none is expected. */
-    private volatile int expected;
-
-    private volatile long burstDueNanos;
-
-    private final Semaphore burstArrived = new Semaphore(0);
 
     /** Writes an entry, which is a command or a list of commands. */
     interface Log {
@@ -73,8 +53,8 @@ final class CommandQueue {
 
     private record Waiting(MetadataEntry command, CompletableFuture<MetadataChange> change) {}
 
-    CommandQueue(Log log, Executor executor, LongSupplier nanos) {
-        this.nanos = nanos;
+    CommandQueue(Log log, Executor executor) {
+
         this.log = log;
         this.executor = executor;
     }
@@ -124,9 +104,6 @@ final class CommandQueue {
     }
 
     private void wake() {
-        if (expected > 0 && waiting.size() >= expected) {
-            burstArrived.release();
-        }
         if (!waiting.isEmpty() && isWriting.compareAndSet(false, true)) {
             try {
                 executor.execute(this::writeNext);
@@ -138,7 +115,6 @@ final class CommandQueue {
     }
 
     private void writeNext() {
-        awaitBurst();
         List<Waiting> some = take();
         if (some.isEmpty()) { // their callers have left
             written();
@@ -151,25 +127,11 @@ final class CommandQueue {
             entry = CompletableFuture.failedFuture(e);
         }
         var unused = entry.whenComplete((results, failure) -> {
-            burstDueNanos = nanos.getAsLong() + BURST_WAIT_NANOS;
-            expected = some.size() < BURST ? 0 : Math.min(MAX_IN_ENTRY, waiting.size() + some.size());
             written();
             for (int i = 0; i < some.size(); i++) {
                 complete(some.get(i).change(), results == null ? null : results.get(i), failure);
             }
         });
-    }
-
-    private void awaitBurst() {
-        burstArrived.drainPermits();
-        try {
-            if (waiting.size() < expected) {
-                var unused = burstArrived.tryAcquire(burstDueNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // the broker stops: the entry fails, or is the last one
-        }
-        expected = 0;
     }
 
     private void written() {

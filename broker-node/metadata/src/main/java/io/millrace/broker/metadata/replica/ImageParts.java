@@ -1,7 +1,6 @@
 package io.millrace.broker.metadata.replica;
 
 import com.google.protobuf.ByteString;
-import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -30,20 +29,10 @@ public final class ImageParts {
     private static final int PART_BYTES = 1 << 20;
 
     private final List<MetadataPart> open = new ArrayList<>();
-    private ClusterImage last;
+    private ClusterImage last = ClusterImage.EMPTY;
 
     /** Equal to the topics of {@link #last}. */
-    private TopicSet lastTopics;
-
-    public ImageParts() {
-        this(ClusterImage.EMPTY);
-    }
-
-    /** @param known the image that the first changes may refer to */
-    public ImageParts(ClusterImage known) {
-        last = known;
-        lastTopics = known.topics();
-    }
+    private TopicSet lastTopics = TopicSet.EMPTY;
 
     /**
      * Returns the parts in order; the last one is marked.
@@ -60,10 +49,7 @@ public final class ImageParts {
         changed.stream().filter(id -> image.topic(id) == null).forEach(id -> part.addGoneTopics(IdBytes.of(id)));
         image.brokers().values().forEach(broker -> part.addBrokers(MetadataCodec.brokerRow(broker)));
         image.shards().values().forEach(shard -> part.addShards(MetadataCodec.shardRow(shard)));
-        // The receiver's earlier image may be its replica's. A stream without users must not keep those as current
-        // ones.
-        boolean clearsAccess = before.version() != 0 && image.access().equals(AccessImage.EMPTY);
-        if (clearsAccess || !image.access().equals(before.access())) {
+        if (!image.access().equals(before.access())) {
             for (AccessRows rows : AccessCodec.parts(image.access(), PART_BYTES)) {
                 if (part.hasAccess()) {
                     parts.add(part.build());

@@ -1,6 +1,5 @@
 package io.millrace.broker.metadata.replica;
 
-import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -150,22 +149,6 @@ public final class MetadataCodec {
     }
 
     static TopicRow topicRow(Topic topic) {
-        return beforeSettings(topic)
-                .putAllConfig(topic.config())
-                .putAllForeignConfig(topic.foreignConfig())
-                .mergeFrom(afterSettings(topic))
-                .build();
-    }
-
-    /** Returns the encoded {@link #topicRow}, from three parts in the order of their field numbers. */
-    static byte[] topicBytes(Topic topic) {
-        return Bytes.concat(
-                beforeSettings(topic).build().toByteArray(),
-                SettingsCodec.encode(topic.config(), topic.foreignConfig()).toByteArray(),
-                afterSettings(topic).toByteArray());
-    }
-
-    private static TopicRow.Builder beforeSettings(Topic topic) {
         TopicRow.Builder row = TopicRow.newBuilder()
                 .setId(IdBytes.of(topic.id()))
                 .setNamespace(topic.namespace().stored())
@@ -176,7 +159,10 @@ public final class MetadataCodec {
                         TopicConfig.timestamps(topic.config()) == TopicConfig.Timestamps.LOG_APPEND_TIME
                                 ? TopicTimestamps.LOG_APPEND_TIME
                                 : TopicTimestamps.CREATE_TIME)
-                .setReplication(topic.replication());
+                .setReplication(topic.replication())
+                .putAllConfig(topic.config())
+                .putAllForeignConfig(topic.foreignConfig())
+                .addAllFeatures(topic.features());
         for (Topic.Partition partition : topic.partitions()) {
             PartitionRow.Builder partitionRow = PartitionRow.newBuilder()
                     .setKeyLow(partition.keys().low())
@@ -190,11 +176,6 @@ public final class MetadataCodec {
             }
             row.addPartitions(partitionRow);
         }
-        return row;
-    }
-
-    private static TopicRow afterSettings(Topic topic) {
-        TopicRow.Builder row = TopicRow.newBuilder().addAllFeatures(topic.features());
         for (QueueEntry queue : new TreeMap<>(topic.queues()).values()) {
             row.addQueues(QueueCodec.row(queue));
         }

@@ -75,9 +75,7 @@ public final class MetadataReplica implements AutoCloseable {
         });
         proposer.allowCoreThreadTimeOut(true);
         this.commands = new CommandQueue(
-                entry -> propose(entry, (image, any) -> null).thenApply(MetadataReplica::results),
-                proposer,
-                time::nanos);
+                entry -> propose(entry, (image, any) -> null).thenApply(MetadataReplica::results), proposer);
     }
 
     public ClusterImage image() {

@@ -122,7 +122,10 @@ public final class MetadataRows {
             if (topic == null) {
                 rows.delete(Family.COORDINATOR, key(id));
             } else {
-                rows.put(Family.COORDINATOR, key(id), MetadataCodec.topicBytes(topic));
+                rows.put(
+                        Family.COORDINATOR,
+                        key(id),
+                        MetadataCodec.topicRow(topic).toByteArray());
             }
         }
         AccessStore.write(rows, before.access(), after.access());

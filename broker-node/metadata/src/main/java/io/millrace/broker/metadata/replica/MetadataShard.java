@@ -80,10 +80,6 @@ public final class MetadataShard {
         this.nanos = nanos;
     }
 
-    LongSupplier nanos() {
-        return nanos;
-    }
-
     /** Returns the metadata of a standalone broker. Its replica leads, or there is no leader. */
     public static MetadataShard alone(
             MetadataView view, MetadataReplica replica, Duration timeout, LongSupplier nanos) {

@@ -20,16 +20,14 @@ import java.util.concurrent.Executor;
  * {@link io.millrace.error.FaultException}. Every change can be retried.
  */
 public final class SharedChanges {
-    private final MetadataShard metadata;
+
     private final CommandQueue commands;
 
     /** @param calls runs calls that block, one at a time */
     public SharedChanges(MetadataShard metadata, Executor calls) {
-        this.metadata = metadata;
+
         this.commands = new CommandQueue(
-                entry -> CompletableFuture.completedFuture(results(metadata.submitAndAwait(asList(entry)))),
-                calls,
-                metadata.nanos());
+                entry -> CompletableFuture.completedFuture(results(metadata.submitAndAwait(asList(entry)))), calls);
     }
 
     /**
@@ -61,16 +59,5 @@ public final class SharedChanges {
                 .setDropQueue(
                         DropQueue.newBuilder().setTopicId(IdBytes.of(topic)).setQueueId(IdBytes.of(queue)))
                 .build());
-    }
-
-    /** Confirms that the shards have created the only partition of a declared topic. */
-    public CompletableFuture<MetadataChange> ready(UUID topic) {
-        return commands.add(
-                TopicEntries.readyCommand(topic, 1, metadata.image().formats()).build());
-    }
-
-    /** Confirms that the shards have deleted the partitions of a topic. */
-    public CompletableFuture<MetadataChange> gone(UUID topic) {
-        return commands.add(TopicEntries.goneCommand(topic).build());
     }
 }

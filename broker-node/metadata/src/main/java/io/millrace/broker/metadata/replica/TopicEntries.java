@@ -53,18 +53,13 @@ public record TopicEntries(MetadataShard metadata) {
 
     /** Confirms that the shards have created the partitions. */
     public List<ItemResult<Topic>> ready(List<Topic> topics) {
+        boolean hasCount = metadata.image().formats() >= Formats.THIRD;
         return change(
                 topics,
-                topic -> readyCommand(
-                        topic.id(), topic.partitions().size(), metadata.image().formats()));
-    }
-
-    /** @param created the number of partitions that the shards have created */
-    static MetadataEntry.Builder readyCommand(UUID topic, int created, int formats) {
-        return MetadataEntry.newBuilder()
-                .setTopicReady(TopicReady.newBuilder()
-                        .setTopicId(IdBytes.of(topic))
-                        .setPartitions(formats < Formats.THIRD ? 0 : created));
+                topic -> MetadataEntry.newBuilder()
+                        .setTopicReady(TopicReady.newBuilder()
+                                .setTopicId(IdBytes.of(topic.id()))
+                                .setPartitions(hasCount ? topic.partitions().size() : 0)));
     }
 
     public List<ItemResult<Topic>> delete(List<Topic> topics) {
@@ -76,11 +71,10 @@ public record TopicEntries(MetadataShard metadata) {
 
     /** Confirms that the shards have deleted the partitions. */
     public List<ItemResult<Topic>> gone(List<Topic> topics) {
-        return change(topics, topic -> goneCommand(topic.id()));
-    }
-
-    static MetadataEntry.Builder goneCommand(UUID topic) {
-        return MetadataEntry.newBuilder().setTopicGone(TopicGone.newBuilder().setTopicId(IdBytes.of(topic)));
+        return change(
+                topics,
+                topic -> MetadataEntry.newBuilder()
+                        .setTopicGone(TopicGone.newBuilder().setTopicId(IdBytes.of(topic.id()))));
     }
 
     public List<ItemResult<Alteration>> alter(List<Alteration> alterations) {

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.PartitionId;
@@ -20,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Raises the log starts of a topic's partitions, concurrently. Blocks. After a fault, a retry continues from there. */
-record TopicTrim(Topic topic, TopicSagas sagas) {
+record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
     private static final Logger LOG = LoggerFactory.getLogger(TopicTrim.class);
 
     /** Trims the partitions if all new starts are valid, and returns the new log starts. */
@@ -60,7 +61,7 @@ record TopicTrim(Topic topic, TopicSagas sagas) {
     }
 
     private Map<Integer, Bounds> bounds() {
-        return sagas.commands().bounds(topic, Numbers.ALL, sagas.deadlineNanos().getAsLong());
+        return commands.bounds(topic, Numbers.ALL, deadlineNanos);
     }
 
     private void check(int number, long start, @Nullable Bounds held) {
@@ -83,7 +84,7 @@ record TopicTrim(Topic topic, TopicSagas sagas) {
     private long trim(int number, long start) {
         var trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
         while (true) {
-            var trimmed = sagas.execute(Partitions.shardOf(topic, number), trim, topic);
+            var trimmed = commands.execute(Partitions.shardOf(topic, number), trim, topic.resource(), deadlineNanos);
             if (trimmed.logStart() >= start) {
                 LOG.info(
                         "Partition {} of topic {} begins at {} now, on request",

@@ -48,9 +48,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, alters and deletes topics. Creation and deletion span shards and are sagas. First the intent is committed in
- * the metadata (CREATING, DELETING). Then idempotent commands are sent to the data shards. Then the end is committed in
- * the metadata (LIVE, gone). {@link #reconcile} resumes sagas that a crash or a fault interrupted.
+ * Creates, alters and deletes topics. A request commits its intent in the metadata: CREATING, more partitions, or
+ * DELETING. Then it waits until the {@link PartitionReconciler} has completed the change in the shards.
  *
  * <p>The methods for many topics return one result for each item, in the order of the items. The items share log
  * entries. Thread safe; calls block until their deadline at most.
@@ -59,6 +58,7 @@ public record Topics(
         MetadataShard metadata,
         Partitions partitions,
         ShardCommands commands,
+        PartitionReconciler reconciler,
         Limits limits,
         TopicConfigs configs,
         RandomGenerator random,
@@ -167,12 +167,27 @@ public record Topics(
         return inBatches(
                 checked,
                 deadlineNanos,
-                some -> finishCreation(
-                        then(entries().create(some), wanted -> current(wanted.id(), wanted.name())), deadlineNanos));
+                some -> then(
+                        ItemResult.together(
+                                then(entries().create(some), wanted -> current(wanted.id(), wanted.name())),
+                                begun -> reconciler.await(begun, deadlineNanos)),
+                        topic -> logged("Created", live(topic))));
     }
 
-    private List<ItemResult<Topic>> finishCreation(List<ItemResult<Topic>> begun, long deadlineNanos) {
-        return then(ItemResult.together(begun, sagas(deadlineNanos)::finishCreation), this::current);
+    /** Returns a topic whose partitions were created, unless it was deleted meanwhile. */
+    private Topic live(Topic topic) {
+        Topic now = current(topic);
+        return require(now.state() == Topic.State.LIVE ? now : null, topic.name());
+    }
+
+    private static Topic logged(String action, Topic topic) {
+        LOG.info(
+                "{} topic {} (id {}, partition count {})",
+                action,
+                topic.qualifiedName(),
+                topic.id(),
+                topic.partitions().size());
+        return topic;
     }
 
     private Map<Integer, Integer> epochBases() {
@@ -292,7 +307,9 @@ public record Topics(
         return inBatches(
                 found,
                 deadlineNanos,
-                some -> ItemResult.together(entries().delete(some), sagas(deadlineNanos)::finishDeletion));
+                some -> then(
+                        ItemResult.together(entries().delete(some), begun -> reconciler.await(begun, deadlineNanos)),
+                        topic -> logged("Deleted", topic)));
     }
 
     /**
@@ -304,7 +321,7 @@ public record Topics(
      */
     public SortedMap<Integer, Long> trim(Caller caller, String name, Map<Integer, Long> starts, long deadlineNanos) {
         return trimming(caller, name, starts)
-                .get(() -> new TopicTrim(partitions.topic(caller, name), sagas(deadlineNanos)).trimAll(starts));
+                .get(() -> new TopicTrim(partitions.topic(caller, name), commands, deadlineNanos).trimAll(starts));
     }
 
     private static Change trimming(Caller caller, String name, Map<Integer, Long> starts) {
@@ -327,7 +344,7 @@ public record Topics(
         Map<Integer, ItemResult<Long>> starts = new TreeMap<>();
         try {
             trimming(caller, trim.topic().name(), trim.starts()).run(() -> {
-                starts.putAll(new TopicTrim(trim.topic(), sagas(deadlineNanos)).trimEach(trim.starts()));
+                starts.putAll(new TopicTrim(trim.topic(), commands, deadlineNanos).trimEach(trim.starts()));
                 // The audit log shows a failure only if no partition was trimmed.
                 if (starts.values().stream().allMatch(start -> start.fault() != null)) {
                     starts.values().forEach(ItemResult::get);
@@ -436,45 +453,11 @@ public record Topics(
         return inBatches(
                 checked,
                 deadlineNanos,
-                some -> finishCreation(
-                        then(entries().addPartitions(some), one -> current(one.topic())), deadlineNanos));
-    }
-
-    /**
-     * Completes creations and deletions that were interrupted. A fault of one topic is logged, and the next call
-     * retries it. Returns how many are still incomplete.
-     *
-     * @param timeoutNanos of each command
-     */
-    public int reconcile(long timeoutNanos) {
-        TopicSagas sagas = new TopicSagas(entries(), commands, () -> nanos.getAsLong() + timeoutNanos);
-        List<Topic> halfway = metadata.image().topics().all().stream()
-                .filter(topic -> topic.state() != Topic.State.LIVE || topic.isGrowing())
-                .filter(topic -> !topic.isLeftToLeader())
-                .toList();
-        List<Topic> deleting = halfway.stream()
-                .filter(topic -> topic.state() == Topic.State.DELETING)
-                .toList();
-        List<Topic> creating = halfway.stream()
-                .filter(topic -> topic.state() != Topic.State.DELETING)
-                .toList();
-        return resume(creating, sagas::finishCreation) + resume(deleting, sagas::finishDeletion);
-    }
-
-    private int resume(List<Topic> topics, Function<List<Topic>, List<ItemResult<Topic>>> saga) {
-        int unfinished = 0;
-        for (List<Topic> some : Lists.partition(topics, entries().maxItems())) {
-            List<ItemResult<Topic>> results = saga.apply(some);
-            for (int i = 0; i < some.size(); i++) {
-                Fault fault = results.get(i).fault();
-                if (fault != null) {
-                    unfinished++;
-                    Topic topic = some.get(i);
-                    LOG.warn("Topic {} stays {}: {}", topic.qualifiedName(), topic.state(), fault.message());
-                }
-            }
-        }
-        return unfinished;
+                some -> then(
+                        ItemResult.together(
+                                then(entries().addPartitions(some), one -> current(one.topic())),
+                                begun -> reconciler.awaitAddedPartitions(begun, deadlineNanos)),
+                        topic -> logged("Added partitions to", live(topic))));
     }
 
     /** Checks the caller's right to a change. */
@@ -517,10 +500,6 @@ public record Topics(
 
     private TopicEntries entries() {
         return new TopicEntries(metadata);
-    }
-
-    private TopicSagas sagas(long deadlineNanos) {
-        return new TopicSagas(entries(), commands, () -> deadlineNanos);
     }
 
     /** Runs a change for the items that have not failed, a batch at a time. Only the first may begin after the deadline. */

@@ -31,12 +31,12 @@ final class DeclaredQueueTest {
         Topic topic = Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")));
         assertThat(topic.state()).isEqualTo(Topic.State.LIVE);
         assertThat(topic.queues()).containsOnlyKeys("work").containsValue(QUEUE);
-        assertThat(topic.isLeftToLeader()).isTrue();
+        assertThat(topic.isPending()).isTrue();
         assertThat(QueueChanges.declare(image, TOPIC, QUEUE)).as("a retry").isEqualTo(new Outcome.Unchanged());
 
         image = changed(image.ready(TOPIC.id()));
         topic = Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")));
-        assertThat(topic.isLeftToLeader()).isFalse();
+        assertThat(topic.isPending()).isFalse();
         assertThat(topic.isGrowing()).isFalse();
     }
 
@@ -60,7 +60,7 @@ final class DeclaredQueueTest {
         assertThat(image.exchanges(Namespace.DEFAULT).bindings()).isZero();
         Topic dropped = Objects.requireNonNull(image.topic(TOPIC.id()));
         assertThat(dropped.state()).isEqualTo(Topic.State.DELETING);
-        assertThat(dropped.isLeftToLeader()).isTrue();
+        assertThat(dropped.isPending()).isTrue();
         assertThat(QueueChanges.drop(image, TOPIC.id(), QUEUE.id()))
                 .as("a retry")
                 .isEqualTo(new Outcome.Unchanged());

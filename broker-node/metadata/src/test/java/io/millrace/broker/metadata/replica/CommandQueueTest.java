@@ -23,8 +23,7 @@ class CommandQueueTest {
                 return CompletableFuture.completedFuture(
                         Collections.nCopies(size, new CommandQueue.Result(new MetadataChange(1, -1), null)));
             },
-            Runnable::run,
-            System::nanoTime);
+            Runnable::run);
 
     private static List<MetadataEntry> commands(int count) {
         return IntStream.range(0, count)
@@ -46,13 +45,5 @@ class CommandQueueTest {
         assertThat(changes).allMatch(CompletableFuture::isDone);
         assertThat(changes.stream().filter(CompletableFuture::isCompletedExceptionally))
                 .containsExactly(changes.get(3));
-    }
-
-    @Test
-    void aCommandIsWrittenAlthoughTheExpectedBurstDoesNotArrive() {
-        queue.addAll(commands(20), command -> null);
-
-        assertThat(queue.add(commands(1).get(0))).isCompleted();
-        assertThat(entrySizes).containsExactly(20, 1);
     }
 }

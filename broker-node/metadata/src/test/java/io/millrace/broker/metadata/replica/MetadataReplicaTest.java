@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MetadataEntry;
@@ -80,7 +82,9 @@ final class MetadataReplicaTest {
             SharedChanges changes =
                     new SharedChanges(MetadataShard.alone(view, replica, timeout, System::nanoTime), calls);
 
-            CompletableFuture<MetadataChange> refused = changes.ready(new UUID(1, 1));
+            CompletableFuture<MetadataChange> refused = changes.declare(
+                    ClusterImageTest.topic(1, "two", 2),
+                    new QueueEntry(new UUID(3, 1), "work", QueueEntry.State.LIVE, true, QueueEntry.Settings.DEFAULT));
             await().until(() -> index.applied().raftIndex() == 2);
             await().during(Duration.ofMillis(100)).until(() -> !refused.isDone());
             view.offer(replica.image());

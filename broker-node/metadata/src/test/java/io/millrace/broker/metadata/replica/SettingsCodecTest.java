@@ -27,7 +27,7 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Settings that are encoded once have the meaning of protobuf's maps. */
+/** The encoded settings of a declare have the meaning of protobuf's maps. */
 final class SettingsCodecTest {
     private static final ClusterImage FORMED =
             changed(ClusterImageTest.formed(2).raiseFormats(Formats.SECOND));
@@ -76,7 +76,7 @@ final class SettingsCodecTest {
                 .isEqualTo(expected);
 
         Topic topic = Objects.requireNonNull(changed(expected).topic(wanted.id()));
-        TopicRow row = TopicRow.parseFrom(MetadataCodec.topicBytes(topic));
+        TopicRow row = TopicRow.parseFrom(MetadataCodec.topicRow(topic).toByteArray());
         assertThat(row).isEqualTo(MetadataCodec.topicRow(topic));
         assertThat(row.getConfigMap()).isEqualTo(config);
         assertThat(row.getForeignConfigMap()).isEqualTo(foreign);

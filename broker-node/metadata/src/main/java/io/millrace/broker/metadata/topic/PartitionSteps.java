@@ -1,0 +1,99 @@
+package io.millrace.broker.metadata.topic;
+
+import com.google.common.collect.Lists;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.TopicEntries;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.ShardCommand.NewPartition;
+import io.millrace.replication.state.ShardCommand.OnQueue;
+import io.millrace.replication.state.queue.QueueChange;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/** The writes of the {@link PartitionReconciler}. All are idempotent, and go to the leader on any broker. Blocks. */
+record PartitionSteps(
+        TopicEntries entries, ShardCommands commands, Consumer<List<Topic>> onCreated, LongSupplier nanos) {
+    /** Maximum number of partitions that one command creates, so that the entry's header stays small. */
+    private static final int PARTITIONS_PER_COMMAND = 500;
+
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /**
+     * Creates or deletes the partitions of topics in a data shard, or confirms the topics in the metadata shard.
+     *
+     * @return for each topic whether its step is done; false: it has more rows to delete
+     * @throws io.millrace.error.FaultException if the step has failed for all topics
+     */
+    List<ItemResult<Boolean>> run(int shard, List<Topic> topics) {
+        List<Topic> kept = topics.stream().filter(topic -> !isDeleted(topic)).toList();
+        List<Topic> deleted = topics.stream().filter(PartitionSteps::isDeleted).toList();
+        if (shard == ShardEntry.METADATA_SHARD) {
+            Iterator<ItemResult<Topic>> ready = confirm(kept, entries::ready);
+            Iterator<ItemResult<Topic>> gone = confirm(deleted, entries::gone);
+            return topics.stream()
+                    .map(topic -> (isDeleted(topic) ? gone : ready).next().then(confirmed -> true))
+                    .toList();
+        }
+        long deadlineNanos = nanos.getAsLong() + TIMEOUT_NANOS;
+        if (!kept.isEmpty()) {
+            commands.executeAll(shard, creation(shard, kept), deadlineNanos);
+            onCreated.accept(kept);
+        }
+        Set<UUID> unfinished = new HashSet<>();
+        for (List<Topic> some : Lists.partition(deleted, ShardCommands.MAX_DROPPED_TOPICS)) {
+            unfinished.addAll(commands.dropTopics(shard, Lists.transform(some, Topic::id), deadlineNanos));
+        }
+        return ItemResult.each(topics, topic -> !unfinished.contains(topic.id()));
+    }
+
+    private static boolean isDeleted(Topic topic) {
+        return topic.state() == Topic.State.DELETING;
+    }
+
+    private Iterator<ItemResult<Topic>> confirm(
+            List<Topic> topics, Function<List<Topic>, List<ItemResult<Topic>>> write) {
+        List<ItemResult<Topic>> results = new ArrayList<>();
+        Lists.partition(topics, entries.maxItems()).forEach(some -> results.addAll(write.apply(some)));
+        return results.iterator();
+    }
+
+    /** Returns the commands that create the partitions of topics in a shard, and then attach their queues. */
+    private static List<ShardCommand<?>> creation(int shard, List<Topic> topics) {
+        List<NewPartition> partitions = new ArrayList<>();
+        for (Topic topic : topics) {
+            for (int number = 0; number < topic.partitions().size(); number++) {
+                for (Topic.Link link : topic.partitions().get(number).chain()) {
+                    if (link.shard() == shard) {
+                        partitions.add(new NewPartition(
+                                new PartitionId(topic.id(), number), link.epochBase(), link.firstOffset()));
+                    }
+                }
+            }
+        }
+        List<ShardCommand<?>> all = new ArrayList<>();
+        Lists.partition(partitions, PARTITIONS_PER_COMMAND)
+                .forEach(some -> all.add(new ShardCommand.CreatePartitions(some)));
+        for (Topic topic : topics) {
+            for (QueueEntry queue : topic.queues().values()) {
+                // A new partition may have records already. Queues in other states are attached by their own requests.
+                if (queue.state() == QueueEntry.State.LIVE) {
+                    all.add(new OnQueue(topic.id(), OnQueue.ALL, queue.id(), new QueueChange.Attach(true)));
+                }
+            }
+        }
+        return all;
+    }
+}
