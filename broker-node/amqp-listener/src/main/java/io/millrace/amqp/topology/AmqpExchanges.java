@@ -191,7 +191,7 @@ public final class AmqpExchanges {
         return change(name, () -> {
             RoutingMemory.check(allStored(), RoutingMemory.of(entry));
             try {
-                core.metadata().put(namespace, entry);
+                core.metadata().namespaces().put(namespace, entry);
             } catch (FaultException e) {
                 ExchangeEntry faster = stored().get(name);
                 if (faster == null) {
@@ -228,7 +228,7 @@ public final class AmqpExchanges {
                 throw new AmqpException(ReplyCode.PRECONDITION_FAILED, named(name) + " in use");
             }
             if (known != null) {
-                core.metadata().removeExchange(namespace, name, method.ifUnused());
+                core.metadata().namespaces().removeExchange(namespace, name, method.ifUnused());
             }
         });
     }
@@ -273,9 +273,9 @@ public final class AmqpExchanges {
         return change(method.destination(), () -> {
             if (method.isAdded()) {
                 RoutingMemory.check(allStored(), source == null ? 0 : RoutingMemory.of(source, binding));
-                core.metadata().bind(namespace, method.source(), binding);
+                core.metadata().namespaces().bind(namespace, method.source(), binding);
             } else {
-                core.metadata().unbind(namespace, method.source(), binding);
+                core.metadata().namespaces().unbind(namespace, method.source(), binding);
             }
         });
     }

@@ -77,7 +77,8 @@ final class AutoDeletes {
     }
 
     private void alter(AmqpQueue queue, Map<String, String> set, Set<String> reset) {
-        var unused = metadata.alter(queue.topic().id(), new TopicChanges.Settings(Map.of(), Set.of(), set, reset));
+        var unused =
+                metadata.topics().alter(queue.topic().id(), new TopicChanges.Settings(Map.of(), Set.of(), set, reset));
     }
 
     private boolean isMarked(AmqpQueue queue) {

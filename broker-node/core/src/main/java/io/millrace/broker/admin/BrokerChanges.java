@@ -43,7 +43,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
 
     private List<Move> add(int broker) {
         member(broker);
-        ClusterImage image = metadata.setState(broker, BrokerEntry.State.ACTIVE);
+        ClusterImage image = metadata.brokers().setState(broker, BrokerEntry.State.ACTIVE);
         return place(image, Spread.even(image));
     }
 
@@ -67,7 +67,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
                                     + ": each has a replica of them, or is drained. Start another broker first.")
                     .asException();
         }
-        ClusterImage image = metadata.setState(broker, BrokerEntry.State.DRAINING);
+        ClusterImage image = metadata.brokers().setState(broker, BrokerEntry.State.DRAINING);
         return place(image, Spread.awayFromDraining(image));
     }
 
@@ -90,7 +90,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
         }
         List<Move> moves =
                 new ArrayList<>(place(metadata.image(), Spread.replace(metadata.image(), broker, successor)));
-        ClusterImage image = metadata.setState(broker, BrokerEntry.State.DRAINING);
+        ClusterImage image = metadata.brokers().setState(broker, BrokerEntry.State.DRAINING);
         moves.addAll(place(image, Spread.awayFromDraining(image)));
         return moves;
     }
@@ -118,9 +118,9 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
         checkThatItIsNoMember(broker);
         if (entry.state() == BrokerEntry.State.ACTIVE) {
             // This broker never had a replica.
-            metadata.setState(broker, BrokerEntry.State.DRAINING);
+            metadata.brokers().setState(broker, BrokerEntry.State.DRAINING);
         }
-        metadata.setState(broker, BrokerEntry.State.REMOVED);
+        metadata.brokers().setState(broker, BrokerEntry.State.REMOVED);
     }
 
     /**
@@ -145,7 +145,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
                                     + " its machine, wait 10 seconds, and try again.")
                     .asException();
         }
-        metadata.revokeCertificates(broker, sinceMillis);
+        metadata.brokers().revokeCertificates(broker, sinceMillis);
     }
 
     /**
@@ -192,7 +192,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
             Set<Integer> to = new TreeSet<>(replicas);
             to.removeAll(from);
             from.removeAll(replicas);
-            metadata.place(shard, replicas);
+            metadata.brokers().place(shard, replicas);
             if (!to.isEmpty()) {
                 moves.add(new Move(shard, to, from, "placed", false));
             }

@@ -28,7 +28,9 @@ public record Finalization(MetadataShard metadata, ClusterHealth health) {
     private int finish() {
         ClusterImage image = metadata.image();
         int common = common(image, health.look().brokers());
-        return common > image.formats() ? metadata.raiseFormats(common).formats() : image.formats();
+        return common > image.formats()
+                ? metadata.brokers().raiseFormats(common).formats()
+                : image.formats();
     }
 
     /** Returns the newest formats that all members know. */

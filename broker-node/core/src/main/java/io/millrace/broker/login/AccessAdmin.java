@@ -153,7 +153,7 @@ public final class AccessAdmin {
                     metadata.image(),
                     user.isDisabled() ? "Disabling a user" : "A user or role with such a name");
         }
-        metadata.putUser(user, replaced);
+        metadata.access().putUser(user, replaced);
         return user;
     }
 
@@ -214,7 +214,7 @@ public final class AccessAdmin {
                 Formats.require(
                         Formats.THIRD, metadata.image(), "Deleting a user with revoked certificates or DENY rules");
             }
-            metadata.removeUser(name);
+            metadata.access().removeUser(name);
         });
     }
 
@@ -272,14 +272,16 @@ public final class AccessAdmin {
             parentId = metadata.image().formats() >= Formats.THIRD ? parent.id() : "";
         }
         Token token = new Token(text.id(), user, name, false, now, expires, text.hash(), parentId);
-        metadata.putToken(token, List.of());
+        metadata.access().putToken(token, List.of());
         return new NewToken(token, text);
     }
 
     /** Ends the token of a caller. */
     void endSession(Caller caller) {
         String id = caller.login().token();
-        authorize(caller, Operation.DELETE, "token/" + id, true).with("logout").run(() -> metadata.removeToken(id));
+        authorize(caller, Operation.DELETE, "token/" + id, true)
+                .with("logout")
+                .run(() -> metadata.access().removeToken(id));
     }
 
     /** Creates the token of a login, unless the user has another password by now than the one that was checked. */
@@ -287,7 +289,7 @@ public final class AccessAdmin {
         TokenText text = TokenText.create(random);
         long now = clock.millis();
         Token token = new Token(text.id(), user.name(), purpose, true, now, now + SESSION.toMillis(), text.hash(), "");
-        metadata.putToken(token, user.verifiers());
+        metadata.access().putToken(token, user.verifiers());
         return new NewToken(token, text);
     }
 
@@ -304,7 +306,7 @@ public final class AccessAdmin {
                     if (token == null) {
                         throw invalid("token/" + id, "There is no such token.");
                     }
-                    metadata.removeToken(id);
+                    metadata.access().removeToken(id);
                 });
     }
 
@@ -329,7 +331,8 @@ public final class AccessAdmin {
         }
         // Both rights are checked before anything is changed.
         Runnable adding = audited(caller, "add", added, () -> putRules(added));
-        Runnable removing = audited(caller, "remove", removed, () -> metadata.removeRules(removed));
+        Runnable removing =
+                audited(caller, "remove", removed, () -> metadata.access().removeRules(removed));
         adding.run();
         removing.run();
     }
@@ -360,7 +363,7 @@ public final class AccessAdmin {
                 Formats.require(Formats.THIRD, metadata.image(), "A rule with such a name or subject");
             }
         }
-        metadata.putRules(rules);
+        metadata.access().putRules(rules);
     }
 
     /** Returns the rules of the namespaces that the caller may describe; all rules if it may describe the cluster. */

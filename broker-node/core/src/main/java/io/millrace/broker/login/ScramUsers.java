@@ -84,7 +84,7 @@ public record ScramUsers(MetadataShard metadata) {
                         known.namespace(),
                         known.isDisabled());
         change.with((known == null ? "create user, " : "") + "password for " + changes.keySet())
-                .run(() -> metadata.putUser(user, known));
+                .run(() -> metadata.access().putUser(user, known));
         return true;
     }
 

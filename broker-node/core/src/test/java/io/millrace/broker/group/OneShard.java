@@ -4,6 +4,7 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.routing.Groups;
@@ -99,7 +100,8 @@ final class OneShard implements AutoCloseable {
     }
 
     private static ClusterImage image() {
-        return ((ClusterImage.Outcome.Changed) ClusterImage.EMPTY.form(
+        return ((ClusterImage.Outcome.Changed) BrokerTransitions.form(
+                        ClusterImage.EMPTY,
                         new UUID(1, 1),
                         List.of(
                                 new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),

@@ -148,11 +148,12 @@ final class TopicSagaTest {
             changes = new SharedChanges(metadata, calls);
             reconciler.start(localShards);
             if (metadata.image().clusterId() == null) {
-                metadata.form(
-                        new UUID(1, 1),
-                        List.of(
-                                new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),
-                                new ShardEntry(1, ShardEntry.Kind.DATA, List.of(1))));
+                metadata.brokers()
+                        .form(
+                                new UUID(1, 1),
+                                List.of(
+                                        new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),
+                                        new ShardEntry(1, ShardEntry.Kind.DATA, List.of(1))));
             }
         }
 
@@ -323,7 +324,7 @@ final class TopicSagaTest {
     @Test
     void theTopicsOfOneRequestShareLogEntries() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.raiseFormats(Formats.THIRD);
+            life.metadata.brokers().raiseFormats(Formats.THIRD);
             long deadline = System.nanoTime() + LONG_NANOS;
             int metadataEntries = life.metadataLogged.entries().size();
             int dataEntries = life.dataLogged.entries().size();
@@ -349,7 +350,7 @@ final class TopicSagaTest {
     @CsvSource({"1", "2"})
     void eachTopicOfARequestHasItsOwnResultAndAllCountAgainstTheLimit(int formats) {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.raiseFormats(formats);
+            life.metadata.brokers().raiseFormats(formats);
             long deadline = System.nanoTime() + LONG_NANOS;
             life.topics.create(Caller.BROKER, requests(2, 1).get(1), false, deadline);
             for (boolean validateOnly : List.of(true, false)) {
@@ -399,7 +400,7 @@ final class TopicSagaTest {
     @CutAtEachStep
     void theTopicsOfOneRequestAreFinishedOrNeverWere(String where, Step step, int n) {
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.raiseFormats(Formats.SECOND);
+            first.metadata.brokers().raiseFormats(Formats.SECOND);
         }
         try (Life cut = new Life(crash(where.equals("metadata"), step, n), crash(where.equals("data"), step, n))) {
             assertThat(codes(cut.topics.createAll(Caller.BROKER, requests(3, 2), false, cut.deadline())))
@@ -416,9 +417,9 @@ final class TopicSagaTest {
     @Test
     void aLateConfirmationDoesNotCoverPartitionsThatWereAddedSince() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.raiseFormats(Formats.THIRD);
+            life.metadata.brokers().raiseFormats(Formats.THIRD);
             Topic created = Objects.requireNonNull(life.create());
-            TopicEntries entries = new TopicEntries(life.metadata);
+            TopicEntries entries = life.metadata.topics();
             life.setLeaderReconciles(false);
             // A request for more partitions fails after its first step, while the creation is confirmed again.
             entries.addPartitions(List.of(new TopicEntries.Growth(created, 7, Map.of())))
@@ -435,7 +436,7 @@ final class TopicSagaTest {
     @Test
     void formats2CreateAddedPartitionsAlthoughALateConfirmationCoversThem() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.raiseFormats(Formats.SECOND);
+            life.metadata.brokers().raiseFormats(Formats.SECOND);
             Topic created = Objects.requireNonNull(
                     life.topics.create(Caller.BROKER, requests(1, 2).get(0), false, System.nanoTime() + LONG_NANOS));
             Runnable resume = pause(life.thread);
@@ -443,7 +444,7 @@ final class TopicSagaTest {
                     () -> life.topics.addPartitions(Caller.BROKER, "t0", 7, false, System.nanoTime() + LONG_NANOS),
                     life.calls);
             await().until(() -> life.topic("t0").isGrowing());
-            new TopicEntries(life.metadata).ready(List.of(created)).forEach(ItemResult::get);
+            life.metadata.topics().ready(List.of(created)).forEach(ItemResult::get);
             assertThat(life.topic("t0").isPending()).isFalse();
             resume.run();
 
@@ -456,7 +457,7 @@ final class TopicSagaTest {
     @CsvSource({"1", "2", "3"})
     void aRequestTakesOverFromALeaderThatDoesNotReconcile(int formats) {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.raiseFormats(formats);
+            life.metadata.brokers().raiseFormats(formats);
             life.setLeaderReconciles(false);
             assertThat(life.create()).isNotNull();
             assertThat(life.shard.partitions()).hasSize(5);
@@ -470,9 +471,7 @@ final class TopicSagaTest {
     void theMetadataLeaderTakesOverATopicThatNobodyReconciles() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
             life.setLeaderReconciles(false);
-            new TopicEntries(life.metadata)
-                    .create(List.of(life.wanted("abandoned")))
-                    .forEach(ItemResult::get);
+            life.metadata.topics().create(List.of(life.wanted("abandoned"))).forEach(ItemResult::get);
             life.complete();
             assertThat(life.topic("abandoned").state()).isEqualTo(Topic.State.LIVE);
             assertThat(life.shard.partitions()).hasSize(1);
@@ -482,7 +481,7 @@ final class TopicSagaTest {
     @Test
     void aPartitionThatIsCreatedAfterTheDeletionOfItsTopicIsDeletedAgain() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            TopicEntries entries = new TopicEntries(life.metadata);
+            TopicEntries entries = life.metadata.topics();
             life.setLeaderReconciles(true);
             Runnable resume = pause(life.steps);
             entries.create(List.of(life.wanted("late"))).forEach(ItemResult::get);
@@ -502,7 +501,7 @@ final class TopicSagaTest {
     @Test
     void declaredQueuesShareLogEntries() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.raiseFormats(Formats.THIRD);
+            life.metadata.brokers().raiseFormats(Formats.THIRD);
             List<NewTopic> topics = IntStream.range(0, 2_000)
                     .mapToObj(number -> life.wanted("t" + number))
                     .toList();
@@ -536,7 +535,7 @@ final class TopicSagaTest {
     @CutAtEachStep
     void addedPartitionsAreThereAfterTheNextStartOrNeverWere(String where, Step step, int n) {
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.raiseFormats(Formats.SECOND);
+            first.metadata.brokers().raiseFormats(Formats.SECOND);
             first.topics.create(
                     Caller.BROKER,
                     new Topics.Request("flights", 2, 1, Placement.MODULO, Map.of(), ""),
@@ -559,7 +558,7 @@ final class TopicSagaTest {
     @CutAtEachStep
     void aDeclaredQueueIsWholeAfterTheNextStartOrNeverWas(String where, Step step, int n) {
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.raiseFormats(Formats.SECOND);
+            first.metadata.brokers().raiseFormats(Formats.SECOND);
         }
         try (Life cut = new Life(crash(where.equals("metadata"), step, n), crash(where.equals("data"), step, n))) {
             cut.declare();
@@ -579,7 +578,7 @@ final class TopicSagaTest {
     @CutAtEachStep
     void aDroppedQueueIsGoneAfterTheNextStartOrStays(String where, Step step, int n) {
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.raiseFormats(Formats.SECOND);
+            first.metadata.brokers().raiseFormats(Formats.SECOND);
             first.declare();
             assertThat(first.shard.partitions()).hasSize(1);
         }
@@ -605,7 +604,7 @@ final class TopicSagaTest {
     void aLargeTopicIsDroppedInPieces(boolean isCut, int formats) {
         int producers = 2 * ShardCommand.DropPartitions.ROWS_AT_ONCE;
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.raiseFormats(formats);
+            first.metadata.brokers().raiseFormats(formats);
             PartitionId id =
                     new PartitionId(Objects.requireNonNull(first.create()).id(), 0);
             List<CompletableFuture<Appended>> sent = new ArrayList<>();

@@ -3,9 +3,11 @@ package io.millrace.broker.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.replica.MetadataCodec;
 import io.millrace.broker.metadata.replica.MetadataRows;
 import io.millrace.broker.name.Namespace;
@@ -31,26 +33,30 @@ final class MetadataGoldenTest {
 
     private static ClusterImage image() {
         ClusterImage image = ClusterImageTest.formed(2);
-        image = ClusterImageTest.changed(image.register(new BrokerEntry(
-                1,
-                "rack-a",
-                List.of(new BrokerEntry.Listener("millrace", "grpc", "plaintext", "localhost", 7070)),
-                77,
-                BrokerEntry.State.ACTIVE,
-                List.of(),
-                0)));
-        image = ClusterImageTest.changed(image.create(new ClusterImage.NewTopic(
-                new UUID(2, 3),
-                Namespace.DEFAULT,
-                "flights",
-                3,
-                1,
-                Placement.RANGES,
-                Map.of("timestamp.type", "LogAppendTime"),
-                Map.of("segment.bytes", "1"),
-                List.of("keys"),
-                null)));
-        image = ClusterImageTest.changed(image.ready(new UUID(2, 3)));
+        image = ClusterImageTest.changed(BrokerTransitions.register(
+                image,
+                new BrokerEntry(
+                        1,
+                        "rack-a",
+                        List.of(new BrokerEntry.Listener("millrace", "grpc", "plaintext", "localhost", 7070)),
+                        77,
+                        BrokerEntry.State.ACTIVE,
+                        List.of(),
+                        0)));
+        image = ClusterImageTest.changed(TopicChanges.create(
+                image,
+                new ClusterImage.NewTopic(
+                        new UUID(2, 3),
+                        Namespace.DEFAULT,
+                        "flights",
+                        3,
+                        1,
+                        Placement.RANGES,
+                        Map.of("timestamp.type", "LogAppendTime"),
+                        Map.of("segment.bytes", "1"),
+                        List.of("keys"),
+                        null)));
+        image = ClusterImageTest.changed(TopicChanges.ready(image, new UUID(2, 3)));
         return ClusterImageTest.changed(image.takeProducerIds(1_000));
     }
 

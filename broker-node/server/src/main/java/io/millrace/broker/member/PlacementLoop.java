@@ -115,7 +115,7 @@ final class PlacementLoop {
         for (Map.Entry<Integer, List<Integer>> one :
                 Spread.awayFromDraining(image.get()).entrySet()) {
             try {
-                metadata.place(one.getKey(), one.getValue());
+                metadata.brokers().place(one.getKey(), one.getValue());
                 LOG.info("Assigned shard {} to brokers {}", one.getKey(), one.getValue());
             } catch (FaultException e) {
                 LOG.info("Failed to reassign shard {}; will retry: {}", one.getKey(), e.getMessage());

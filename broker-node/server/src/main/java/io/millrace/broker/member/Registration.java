@@ -112,7 +112,7 @@ final class Registration implements AutoCloseable {
         }
         ClusterImage image = metadata.image();
         if (image.clusterId() == null && leadsHere.getAsBoolean()) {
-            metadata.form(formation.clusterId(), firstShards(formation));
+            metadata.brokers().form(formation.clusterId(), firstShards(formation));
             LOG.info(
                     "Formed cluster {} of {} brokers",
                     formation.clusterId(),
@@ -120,14 +120,14 @@ final class Registration implements AutoCloseable {
         }
         if (image.formats() < formation.formats()) {
             // Every broker ensures it before it registers: the broker that formed the cluster may have died in between.
-            metadata.raiseFormats(formation.formats());
+            metadata.brokers().raiseFormats(formation.formats());
         }
         BrokerEntry before = image.brokers().get(entry.id());
         Peer old = before == null || before.incarnation() == entry.incarnation() ? null : before.peer();
         if (old != null) {
             checkThatNobodyRuns(old);
         }
-        checkFormats(metadata.register(entry));
+        checkFormats(metadata.brokers().register(entry));
         if (old != null) {
             LOG.warn("Broker {} is back with a new data directory: its replicas of before are given up", entry.id());
         }

@@ -13,7 +13,7 @@ import io.millrace.broker.login.PasswordChecks;
 import io.millrace.broker.login.QueueStorage;
 import io.millrace.broker.login.ScramUsers;
 import io.millrace.broker.login.UnreadyClients;
-import io.millrace.broker.metadata.image.CertificateChanges;
+import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metrics.BrokerMetrics;
@@ -58,7 +58,7 @@ record Authentication(Logins logins, ClientLogins clientLogins, UnreadyClients u
                 secrets);
         BrokerMetrics.authentication(host.metrics(), lines, logins, unready);
 
-        Runnable revoke = () -> host.tls().peers().revoke(CertificateChanges.revoked(view.image()));
+        Runnable revoke = () -> host.tls().peers().revoke(BrokerTransitions.revokedCertificates(view.image()));
         host.changes().onMetadata(revoke);
         revoke.run();
         return new Authentication(logins, clientLogins, unready);

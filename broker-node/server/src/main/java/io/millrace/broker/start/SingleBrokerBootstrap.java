@@ -42,7 +42,7 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
                 writeFirstEntry(metadata, clusterId, broker, shards);
             }
             if (metadata.image().brokers().isEmpty()) { // before it registers, a broker has served no client
-                metadata.raiseFormats(Formats.NEWEST);
+                metadata.brokers().raiseFormats(Formats.NEWEST);
             }
         });
     }
@@ -79,7 +79,7 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
                     id == ShardEntry.METADATA_SHARD ? ShardEntry.Kind.METADATA : ShardEntry.Kind.DATA,
                     List.of(broker)));
         }
-        metadata.form(clusterId, entries);
+        metadata.brokers().form(clusterId, entries);
         LOG.info("Formed cluster {}", clusterId);
     }
 

@@ -138,7 +138,7 @@ record Standalone(Host host, OwnReplicas own, LeaderClient leaders, Semaphore me
 
         @Override
         public void register(BrokerEntry entry, Consumer<Fault> onRefusal) {
-            metadata.register(entry);
+            metadata.brokers().register(entry);
         }
 
         @Override

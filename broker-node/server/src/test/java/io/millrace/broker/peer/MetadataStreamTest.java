@@ -7,6 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.replica.ImageParts;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.internal.v1.MetadataPart;
@@ -58,8 +59,8 @@ final class MetadataStreamTest {
             ClusterImage last = images.get(images.size() - 1);
             images.add(
                     last.topic(id) == null
-                            ? changed(last.create(ClusterImageTest.topic(topic, "topic-" + topic, 1)))
-                            : changed(changed(last.delete(id)).gone(id)));
+                            ? changed(TopicChanges.create(last, ClusterImageTest.topic(topic, "topic-" + topic, 1)))
+                            : changed(TopicChanges.gone(changed(TopicChanges.delete(last, id)), id)));
         }
     }
 

@@ -93,7 +93,7 @@ public record QueueAdmin(
         checkNew(caller, name, topicName, settings);
         Topic topic = partitions.topic(caller, topicName);
         QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings);
-        metadata.put(topic.id(), queue);
+        metadata.topics().putQueue(topic.id(), queue);
         finishCreation(topic, queue, deadlineNanos);
         return get(Caller.BROKER.in(caller.namespace()), name);
     }
@@ -115,7 +115,7 @@ public record QueueAdmin(
 
     private void finishCreation(Topic topic, QueueEntry queue, long deadlineNanos) {
         onShards(topic, queue, new QueueChange.Attach(queue.atStart()), deadlineNanos);
-        metadata.put(topic.id(), queue.withState(QueueEntry.State.LIVE));
+        metadata.topics().putQueue(topic.id(), queue.withState(QueueEntry.State.LIVE));
         LOG.info("Created queue {} on topic {} (id {})", queue.name(), topic.qualifiedName(), queue.id());
     }
 
@@ -176,7 +176,7 @@ public record QueueAdmin(
                             "lease_millis cannot be changed after the queue is created, because workers may hold leases of that duration.")
                     .asException();
         }
-        metadata.put(known.topic().id(), known.queue().withSettings(settings));
+        metadata.topics().putQueue(known.topic().id(), known.queue().withSettings(settings));
         return get(caller, name);
     }
 
@@ -251,7 +251,7 @@ public record QueueAdmin(
             requireNoDead(known);
         }
         QueueEntry deleting = known.queue().withState(QueueEntry.State.DELETING);
-        metadata.put(known.topic().id(), deleting);
+        metadata.topics().putQueue(known.topic().id(), deleting);
         finishDeletion(known.topic(), deleting, deadlineNanos);
     }
 
@@ -271,7 +271,7 @@ public record QueueAdmin(
 
     private void finishDeletion(Topic topic, QueueEntry queue, long deadlineNanos) {
         onShards(topic, queue, new QueueChange.Detach(), deadlineNanos);
-        metadata.remove(topic.id(), queue.id());
+        metadata.topics().removeQueue(topic.id(), queue.id());
         LOG.info("Deleted queue {} (id {})", topic.namespace().qualify(queue.name()), queue.id());
     }
 

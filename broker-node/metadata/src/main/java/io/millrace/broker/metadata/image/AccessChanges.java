@@ -217,7 +217,7 @@ public final class AccessChanges {
         if (image.formats() < Formats.SECOND) {
             return refused("cluster", "Users, tokens and rules need formats " + Formats.SECOND + ".");
         }
-        return new Outcome.Changed(image.withAccess(next), -1);
+        return Outcome.changed(image.withAccess(next));
     }
 
     private static Outcome needsThirdFormats() {

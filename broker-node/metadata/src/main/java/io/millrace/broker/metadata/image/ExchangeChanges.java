@@ -112,7 +112,7 @@ public final class ExchangeChanges {
         }
         return image.formats() < Formats.SECOND
                 ? refused("", "Exchanges need formats " + Formats.SECOND + ".")
-                : new Outcome.Changed(image.withNamespaces(image.namespaces().with(namespace, next)), -1);
+                : Outcome.changed(image.withNamespaces(image.namespaces().with(namespace, next)));
     }
 
     /** Returns a sum over all namespaces. */

@@ -30,7 +30,7 @@ public final class NamespaceChanges {
                     namespace,
                     "There are " + MAX_NAMESPACES + " namespaces, which is the maximum. Delete some.");
         }
-        return new Outcome.Changed(image.withNamespaces(image.namespaces().with(namespace, ExchangeSet.EMPTY)), -1);
+        return Outcome.changed(image.withNamespaces(image.namespaces().with(namespace, ExchangeSet.EMPTY)));
     }
 
     /** Removes a namespace with its exchanges and rules. Topics that are being deleted do not prevent it. Idempotent. */
@@ -59,10 +59,8 @@ public final class NamespaceChanges {
                     namespace,
                     "The namespace has " + users + " user(s). Delete them, or move them to another one.");
         }
-        return new Outcome.Changed(
-                image.withAccess(image.access().withoutRules(namespace))
-                        .withNamespaces(image.namespaces().without(namespace)),
-                -1);
+        return Outcome.changed(image.withAccess(image.access().withoutRules(namespace))
+                .withNamespaces(image.namespaces().without(namespace)));
     }
 
     private static Outcome refused(ErrorCode code, Namespace namespace, String message) {

@@ -58,7 +58,7 @@ public final class QueueChanges {
                     "Only a queue that is LIVE, on a topic with one partition, is created by one command, and only with"
                             + " formats 2.");
         }
-        return image.create(topic, created -> created.declared(queue));
+        return TopicChanges.create(image, topic, created -> created.declared(queue));
     }
 
     /** Deletes a topic with its only queue. The leader of the partition's shard deletes the partition. */
@@ -72,16 +72,14 @@ public final class QueueChanges {
             return refused(
                     ErrorCode.INVALID_REQUEST, known.name(), "The topic has other queues or partitions, and is kept.");
         }
-        return new Outcome.Changed(
-                ExchangeChanges.withoutQueue(
-                        image.withTopic(topic.dropped()), topic.namespace().qualify(known.name())),
-                -1);
+        return Outcome.changed(ExchangeChanges.withoutQueue(
+                image.withTopic(topic.dropped()), topic.namespace().qualify(known.name())));
     }
 
     private static Outcome with(ClusterImage image, Topic topic, QueueEntry queue) {
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.put(queue.name(), queue);
-        return new Outcome.Changed(image.withTopic(topic.withQueues(next)), -1);
+        return Outcome.changed(image.withTopic(topic.withQueues(next)));
     }
 
     public static Outcome remove(ClusterImage image, UUID topicId, UUID queue) {
@@ -92,11 +90,8 @@ public final class QueueChanges {
         }
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.remove(known.name());
-        return new Outcome.Changed(
-                ExchangeChanges.withoutQueue(
-                        image.withTopic(topic.withQueues(next)),
-                        topic.namespace().qualify(known.name())),
-                -1);
+        return Outcome.changed(ExchangeChanges.withoutQueue(
+                image.withTopic(topic.withQueues(next)), topic.namespace().qualify(known.name())));
     }
 
     private static @Nullable QueueEntry find(Topic topic, UUID queue) {

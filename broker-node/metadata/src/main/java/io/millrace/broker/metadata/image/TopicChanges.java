@@ -1,17 +1,24 @@
 package io.millrace.broker.metadata.image;
 
+import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Changes an existing topic in a {@link ClusterImage}. Pure; changes are idempotent. */
+/** Creates, changes and deletes topics in a {@link ClusterImage}. Pure; changes are idempotent. */
 public final class TopicChanges {
     private TopicChanges() {}
 
@@ -36,6 +43,176 @@ public final class TopicChanges {
         }
     }
 
+    /** Creates a topic in state CREATING. Its partitions are assigned to the data shards with the fewest partitions. */
+    public static Outcome create(ClusterImage image, NewTopic wanted) {
+        return create(image, wanted, UnaryOperator.identity());
+    }
+
+    /** @param as returns the new topic in the state that it begins with */
+    static Outcome create(ClusterImage image, NewTopic wanted, UnaryOperator<Topic> as) {
+        Topic same = image.topics().get(wanted.id());
+        if (same != null && same.name().equals(wanted.name())) {
+            return new Outcome.Unchanged();
+        }
+        Fault fault = TopicName.fault(wanted.name());
+        if (fault != null) {
+            return new Outcome.Refused(fault);
+        }
+        if (image.formats() < Formats.THIRD && !TopicName.isOldTopicName(wanted.name())) {
+            return Outcome.refused(
+                    ErrorCode.INVALID_TOPIC_NAME,
+                    Topic.resource(wanted.name()),
+                    "A name that begins with '__' needs formats 3. When all brokers run this release, run: millrace"
+                            + " cluster finalize");
+        }
+        if (!image.namespaces().contains(wanted.namespace())) {
+            return new Outcome.Refused(wanted.namespace().unknown());
+        }
+        String resource = Topic.resource(wanted.name());
+        Topic existing = image.topic(wanted.namespace().qualify(wanted.name()));
+        if (existing != null) {
+            return existing.state() == Topic.State.DELETING
+                    ? Outcome.refused(
+                            ErrorCode.TOPIC_NOT_READY,
+                            resource,
+                            "A topic of this name is being deleted; try again in a moment.")
+                    : Outcome.refused(ErrorCode.TOPIC_ALREADY_EXISTS, resource, "A topic of this name exists.");
+        }
+        if (wanted.partitions() < 1) {
+            return Outcome.refused(ErrorCode.INVALID_REQUEST, resource, "A topic has at least one partition.");
+        }
+        if (wanted.replication() < 1 || wanted.replication() > image.replication()) {
+            return Outcome.refused(
+                    ErrorCode.REPLICATION_UNSUPPORTED,
+                    resource,
+                    "Replication " + wanted.replication() + " is asked for; the shards of this cluster have "
+                            + image.replication() + " replica(s).");
+        }
+        UUID besideId = wanted.beside();
+        Topic beside = besideId == null ? null : image.topics().get(besideId);
+        if (besideId != null && beside == null) {
+            return Outcome.refused(ErrorCode.UNKNOWN_TOPIC, resource, "The topic that it is to lie beside is gone.");
+        }
+        Topic topic = new Topic(
+                wanted.id(),
+                wanted.namespace(),
+                wanted.name(),
+                Topic.State.CREATING,
+                wanted.placement(),
+                wanted.replication(),
+                layOut(image, wanted, beside),
+                wanted.config(),
+                wanted.foreignConfig(),
+                wanted.features(),
+                Map.of());
+        return Outcome.changed(image.withTopic(as.apply(topic)));
+    }
+
+    private static List<Topic.Partition> layOut(ClusterImage image, NewTopic wanted, @Nullable Topic beside) {
+        int count = wanted.partitions();
+        if (beside == null) {
+            return partitions(KeyRange.divide(count), emptiest(image, count), wanted.epochBases());
+        }
+        List<Topic.Partition> others = beside.partitions();
+        if (others instanceof EvenPartitions || wanted.placement() != Placement.RANGES || count < others.size()) {
+            // With twice as many partitions, the keys of partition n are in n and n + half: the modulo finds their
+            // shard.
+            List<Integer> same = IntStream.range(0, count)
+                    .mapToObj(number -> others.get(number % others.size()).shard())
+                    .toList();
+            return partitions(KeyRange.divide(count), same, wanted.epochBases());
+        }
+        // The other topic has split ranges. Each key is in the same shard only if these are split from the same ones.
+        List<KeyRange> ranges =
+                KeyRange.split(others.stream().map(Topic.Partition::keys).toList(), count);
+        NavigableMap<Long, Integer> byLow = new TreeMap<>();
+        others.forEach(other -> byLow.put(other.keys().low(), other.shard()));
+        List<Integer> same = ranges.stream()
+                .map(range ->
+                        Objects.requireNonNull(byLow.floorEntry(range.low())).getValue())
+                .toList();
+        return partitions(ranges, same, wanted.epochBases());
+    }
+
+    /** Returns the shards for new partitions: for each one, the data shard that then has the fewest. */
+    private static List<Integer> emptiest(ClusterImage image, int count) {
+        Map<Integer, Integer> load = new HashMap<>(image.topics().partitionsOfShards());
+        List<Integer> chosen = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            int shard = emptiest(image, load);
+            load.merge(shard, 1, Integer::sum);
+            chosen.add(shard);
+        }
+        return chosen;
+    }
+
+    /** Returns the data shard with the fewest partitions; of several, the first. */
+    private static int emptiest(ClusterImage image, Map<Integer, Integer> load) {
+        int emptiest = -1;
+        int fewest = Integer.MAX_VALUE;
+        for (ShardEntry shard : image.shards().values()) {
+            int partitions = load.getOrDefault(shard.id(), 0);
+            if (shard.kind() == ShardEntry.Kind.DATA && partitions < fewest) {
+                emptiest = shard.id();
+                fewest = partitions;
+            }
+        }
+        if (emptiest < 0) {
+            throw new IllegalStateException("the cluster has no data shard");
+        }
+        return emptiest;
+    }
+
+    /** CREATING → LIVE. Also confirms that the shards have created partitions that were added. */
+    public static Outcome ready(ClusterImage image, UUID id) {
+        Topic topic = image.topics().get(id);
+        if (topic == null || topic.state() == Topic.State.DELETING) {
+            return unknown(id);
+        }
+        return topic.state() == Topic.State.LIVE && !topic.isGrowing()
+                ? new Outcome.Unchanged()
+                : Outcome.changed(image.withTopic(topic.ready()));
+    }
+
+    /** CREATING or LIVE → DELETING. */
+    public static Outcome delete(ClusterImage image, UUID id) {
+        Topic topic = image.topics().get(id);
+        if (topic == null) {
+            return unknown(id);
+        }
+        return topic.state() == Topic.State.DELETING
+                ? new Outcome.Unchanged()
+                : Outcome.changed(image.withTopic(topic.withState(Topic.State.DELETING)));
+    }
+
+    /** DELETING → gone; the name is free again. */
+    public static Outcome gone(ClusterImage image, UUID id) {
+        Topic topic = image.topics().get(id);
+        if (topic == null) {
+            return new Outcome.Unchanged();
+        }
+        if (topic.state() != Topic.State.DELETING) {
+            return Outcome.refused(ErrorCode.INVALID_REQUEST, topic.resource(), "The topic is not being deleted.");
+        }
+        ClusterImage next = image.next().topics(image.topics().without(id)).build();
+        for (String queue : topic.queues().keySet()) {
+            next = ExchangeChanges.withoutQueue(next, topic.namespace().qualify(queue));
+        }
+        return Outcome.changed(next);
+    }
+
+    /** Returns new partitions with these ranges, in these shards. */
+    private static List<Topic.Partition> partitions(
+            List<KeyRange> ranges, List<Integer> shards, Map<Integer, Integer> epochBases) {
+        List<Topic.Partition> partitions = new ArrayList<>(ranges.size());
+        for (int i = 0; i < ranges.size(); i++) {
+            int shard = shards.get(i);
+            Topic.Link link = new Topic.Link(shard, 0, epochBases.getOrDefault(shard, 0));
+            partitions.add(new Topic.Partition(ranges.get(i), List.of(), List.of(link)));
+        }
+        return partitions;
+    }
+
     public static Outcome alter(ClusterImage image, UUID id, Settings change) {
         Topic topic = image.topic(id);
         if (topic == null || topic.state() == Topic.State.DELETING) {
@@ -44,7 +221,7 @@ public final class TopicChanges {
         Topic next = topic.withConfig(
                 changed(topic.config(), change.set(), change.reset()),
                 changed(topic.foreignConfig(), change.foreign(), change.foreignReset()));
-        return next.equals(topic) ? new Outcome.Unchanged() : new Outcome.Changed(image.withTopic(next), -1);
+        return next.equals(topic) ? new Outcome.Unchanged() : Outcome.changed(image.withTopic(next));
     }
 
     private static Map<String, String> changed(Map<String, String> before, Map<String, String> set, Set<String> reset) {
@@ -56,7 +233,7 @@ public final class TopicChanges {
 
     /**
      * Adds partitions, so that the topic has {@code count}. They can be used once their shards have created them, which
-     * {@link ClusterImage#ready} confirms.
+     * {@link #ready(ClusterImage, UUID)} confirms.
      *
      * @param epochBases of the new partitions, by shard; missing: 0
      */
@@ -81,12 +258,12 @@ public final class TopicChanges {
         for (Topic.Partition partition : topic.partitions()) {
             all.add(new Topic.Partition(ranges.get(all.size()), partition.parents(), partition.chain()));
         }
-        all.addAll(ClusterImage.partitions(ranges.subList(before, count), image.emptiest(count - before), epochBases));
-        return new Outcome.Changed(image.withTopic(topic.growing(all)), -1);
+        all.addAll(partitions(ranges.subList(before, count), emptiest(image, count - before), epochBases));
+        return Outcome.changed(image.withTopic(topic.growing(all)));
     }
 
     /**
-     * As {@link ClusterImage#ready}, but without an effect if partitions were added since the confirmed ones.
+     * As {@link #ready(ClusterImage, UUID)}, but without an effect if partitions were added since the confirmed ones.
      *
      * @param created the number of partitions that the shards have created; 0: all
      */
@@ -96,7 +273,7 @@ public final class TopicChanges {
                 && topic.state() == Topic.State.LIVE
                 && created > 0
                 && created < topic.partitions().size();
-        return isOutdated ? new Outcome.Unchanged() : image.ready(id);
+        return isOutdated ? new Outcome.Unchanged() : ready(image, id);
     }
 
     private static @Nullable String refusal(Topic topic, int count, int formats) {

@@ -2,7 +2,7 @@ package io.millrace.broker.metadata.replica;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.broker.metadata.image.AccessChanges;
-import io.millrace.broker.metadata.image.CertificateChanges;
+import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.ExchangeChanges;
@@ -132,36 +132,43 @@ final class EntryDecision {
     private static Outcome change(ClusterImage image, MetadataEntry entry) {
         return switch (entry.getCommandCase()) {
             case FORM_CLUSTER ->
-                image.form(
+                BrokerTransitions.form(
+                        image,
                         IdBytes.id(entry.getFormCluster().getClusterId()),
                         entry.getFormCluster().getShardsList().stream()
                                 .map(MetadataCodec::shard)
                                 .toList());
             case REGISTER_BROKER ->
-                image.register(MetadataCodec.broker(entry.getRegisterBroker().getBroker()));
-            case CREATE_TOPIC -> image.create(MetadataCodec.newTopic(entry.getCreateTopic()));
+                BrokerTransitions.register(
+                        image, MetadataCodec.broker(entry.getRegisterBroker().getBroker()));
+            case CREATE_TOPIC -> TopicChanges.create(image, MetadataCodec.newTopic(entry.getCreateTopic()));
             case TOPIC_READY ->
                 TopicChanges.ready(
                         image,
                         IdBytes.id(entry.getTopicReady().getTopicId()),
                         entry.getTopicReady().getPartitions());
-            case DELETE_TOPIC -> image.delete(IdBytes.id(entry.getDeleteTopic().getTopicId()));
-            case TOPIC_GONE -> image.gone(IdBytes.id(entry.getTopicGone().getTopicId()));
+            case DELETE_TOPIC ->
+                TopicChanges.delete(image, IdBytes.id(entry.getDeleteTopic().getTopicId()));
+            case TOPIC_GONE ->
+                TopicChanges.gone(image, IdBytes.id(entry.getTopicGone().getTopicId()));
             case ALTER_TOPIC -> alter(image, entry.getAlterTopic());
             case TAKE_PRODUCER_IDS ->
                 image.takeProducerIds(entry.getTakeProducerIds().getCount());
             case SET_BROKER_STATE ->
-                image.setState(
+                BrokerTransitions.setState(
+                        image,
                         entry.getSetBrokerState().getBroker(),
                         MetadataCodec.state(entry.getSetBrokerState().getState()));
             case REVOKE_CERTIFICATES ->
-                CertificateChanges.revoke(
+                BrokerTransitions.revokeCertificates(
                         image,
                         entry.getRevokeCertificates().getBroker(),
                         entry.getRevokeCertificates().getSinceMillis());
             case PLACE_SHARD ->
-                image.place(
-                        entry.getPlaceShard().getShard(), entry.getPlaceShard().getReplicasList());
+                BrokerTransitions.place(
+                        image,
+                        entry.getPlaceShard().getShard(),
+                        entry.getPlaceShard().getReplicasList());
             case RAISE_FORMATS -> image.raiseFormats(entry.getRaiseFormats().getFormats());
             case PUT_QUEUE ->
                 QueueChanges.put(

@@ -1,8 +1,10 @@
 package io.millrace.broker.metadata.replica;
 
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.routing.ItemResult;
@@ -13,6 +15,8 @@ import io.millrace.internal.v1.AlterTopic;
 import io.millrace.internal.v1.CommandList;
 import io.millrace.internal.v1.DeleteTopicIntent;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.internal.v1.PutQueue;
+import io.millrace.internal.v1.RemoveQueue;
 import io.millrace.internal.v1.TopicGone;
 import io.millrace.internal.v1.TopicReady;
 import java.util.ArrayList;
@@ -24,8 +28,8 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Changes many topics in the metadata with few log entries. Each method blocks until this broker shows the changes, and
- * returns its items in their order, each with its own fault. Every change can be retried. Thread safe.
+ * Changes topics and their queues. Each method blocks until this broker shows the changes. The methods for many topics use
+ * few log entries, and return their items in their order, each with its own fault. Every change can be retried. Thread safe.
  */
 public record TopicEntries(MetadataShard metadata) {
     private static final int MAX_COMMANDS = 500;
@@ -81,7 +85,7 @@ public record TopicEntries(MetadataShard metadata) {
         return change(alterations, one -> alterCommand(one.topic().id(), one.change()));
     }
 
-    static MetadataEntry.Builder alterCommand(UUID topic, TopicChanges.Settings change) {
+    private static MetadataEntry.Builder alterCommand(UUID topic, TopicChanges.Settings change) {
         return MetadataEntry.newBuilder()
                 .setAlterTopic(AlterTopic.newBuilder()
                         .setTopicId(IdBytes.of(topic))
@@ -99,6 +103,24 @@ public record TopicEntries(MetadataShard metadata) {
                                 .setTopicId(IdBytes.of(growth.topic().id()))
                                 .setCount(growth.count())
                                 .putAllEpochBases(growth.epochBases())));
+    }
+
+    /** Creates a queue on a topic, or advances its state. */
+    public ClusterImage putQueue(UUID topic, QueueEntry queue) {
+        return metadata.change(MetadataEntry.newBuilder()
+                .setPutQueue(PutQueue.newBuilder().setTopicId(IdBytes.of(topic)).setQueue(QueueCodec.row(queue))));
+    }
+
+    /** Removes a queue. Called once no shard contains data of the queue any more. */
+    public ClusterImage removeQueue(UUID topic, UUID queue) {
+        return metadata.change(MetadataEntry.newBuilder()
+                .setRemoveQueue(
+                        RemoveQueue.newBuilder().setTopicId(IdBytes.of(topic)).setQueueId(IdBytes.of(queue))));
+    }
+
+    /** Changes the settings of a topic. */
+    public ClusterImage alter(UUID topic, TopicChanges.Settings change) {
+        return metadata.change(alterCommand(topic, change));
     }
 
     private <T> List<ItemResult<T>> change(List<T> items, Function<T, MetadataEntry.Builder> command) {

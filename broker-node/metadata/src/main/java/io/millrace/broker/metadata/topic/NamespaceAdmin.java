@@ -58,7 +58,7 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
             throw Fault.of(ErrorCode.NAMESPACE_ALREADY_EXISTS, namespace.resource(), "A namespace of this name exists.")
                     .asException();
         }
-        metadata.put(namespace);
+        metadata.namespaces().put(namespace);
         LOG.info("Namespace {} is created", namespace);
     }
 
@@ -107,7 +107,7 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
                             "The namespace has " + count + " group(s). Delete them first.")
                     .asException();
         }
-        metadata.remove(namespace);
+        metadata.namespaces().remove(namespace);
         LOG.info("Namespace {} is deleted", namespace);
     }
 }

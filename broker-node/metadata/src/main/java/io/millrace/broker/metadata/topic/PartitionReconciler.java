@@ -10,7 +10,6 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.replica.MetadataShard;
-import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
@@ -102,7 +101,7 @@ public final class PartitionReconciler implements Coordinator {
             CoordinatorThread thread,
             Executor calls) {
         this.partitions = partitions;
-        this.steps = new PartitionSteps(new TopicEntries(metadata), commands, onCreated, thread::machineNanos);
+        this.steps = new PartitionSteps(metadata.topics(), commands, onCreated, thread::machineNanos);
         this.thread = thread;
         this.calls = calls;
         this.check = thread.timer(this::takeOverAbandoned);

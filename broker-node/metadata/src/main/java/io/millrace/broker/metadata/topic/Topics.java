@@ -17,7 +17,6 @@ import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.image.TopicSetting;
 import io.millrace.broker.metadata.replica.MetadataShard;
-import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.broker.metadata.replica.TopicEntries.Alteration;
 import io.millrace.broker.metadata.replica.TopicEntries.Growth;
 import io.millrace.broker.metadata.routing.Bounds;
@@ -162,14 +161,16 @@ public record Topics(
             return wanted;
         });
         if (validateOnly) {
-            return then(checked, wanted -> outcome(metadata.image().create(wanted), wanted.id(), wanted.name()));
+            return then(
+                    checked,
+                    wanted -> outcome(TopicChanges.create(metadata.image(), wanted), wanted.id(), wanted.name()));
         }
         return inBatches(
                 checked,
                 deadlineNanos,
                 some -> then(
                         ItemResult.together(
-                                then(entries().create(some), wanted -> current(wanted.id(), wanted.name())),
+                                then(metadata.topics().create(some), wanted -> current(wanted.id(), wanted.name())),
                                 begun -> reconciler.await(begun, deadlineNanos)),
                         topic -> logged("Created", live(topic))));
     }
@@ -308,7 +309,8 @@ public record Topics(
                 found,
                 deadlineNanos,
                 some -> then(
-                        ItemResult.together(entries().delete(some), begun -> reconciler.await(begun, deadlineNanos)),
+                        ItemResult.together(
+                                metadata.topics().delete(some), begun -> reconciler.await(begun, deadlineNanos)),
                         topic -> logged("Deleted", topic)));
     }
 
@@ -393,7 +395,8 @@ public record Topics(
                         one.topic().name());
             });
         }
-        return inBatches(checked, deadlineNanos, some -> then(entries().alter(some), one -> current(one.topic())));
+        return inBatches(
+                checked, deadlineNanos, some -> then(metadata.topics().alter(some), one -> current(one.topic())));
     }
 
     private Alteration checked(Caller caller, SettingsChange change) {
@@ -455,7 +458,7 @@ public record Topics(
                 deadlineNanos,
                 some -> then(
                         ItemResult.together(
-                                then(entries().addPartitions(some), one -> current(one.topic())),
+                                then(metadata.topics().addPartitions(some), one -> current(one.topic())),
                                 begun -> reconciler.awaitAddedPartitions(begun, deadlineNanos)),
                         topic -> logged("Added partitions to", live(topic))));
     }
@@ -498,10 +501,6 @@ public record Topics(
         });
     }
 
-    private TopicEntries entries() {
-        return new TopicEntries(metadata);
-    }
-
     /** Runs a change for the items that have not failed, a batch at a time. Only the first may begin after the deadline. */
     private <A> List<ItemResult<Topic>> inBatches(
             List<ItemResult<A>> items, long deadlineNanos, Function<List<A>, List<ItemResult<Topic>>> change) {
@@ -509,7 +508,7 @@ public record Topics(
                 ErrorCode.DEADLINE_EXCEEDED, "", "The request timed out before this topic was changed. Try again.");
         return ItemResult.together(items, all -> {
             List<ItemResult<Topic>> results = new ArrayList<>();
-            for (List<A> some : Lists.partition(all, entries().maxItems())) {
+            for (List<A> some : Lists.partition(all, metadata.topics().maxItems())) {
                 boolean isLate = !results.isEmpty() && nanos.getAsLong() - deadlineNanos >= 0;
                 results.addAll(isLate ? Collections.nCopies(some.size(), ItemResult.failed(late)) : change.apply(some));
             }

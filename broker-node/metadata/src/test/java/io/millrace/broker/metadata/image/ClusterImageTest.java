@@ -35,7 +35,7 @@ public final class ClusterImageTest {
         for (int id = 1; id <= dataShards; id++) {
             shards.add(new ShardEntry(id, ShardEntry.Kind.DATA, List.of(1)));
         }
-        return changed(ClusterImage.EMPTY.form(CLUSTER, shards));
+        return changed(BrokerTransitions.form(ClusterImage.EMPTY, CLUSTER, shards));
     }
 
     public static NewTopic topic(long id, String name, int partitions) {
@@ -71,8 +71,9 @@ public final class ClusterImageTest {
         ClusterImage image = formed(3);
         assertThat(image.slots()).hasSize(ClusterImage.SLOTS).containsOnly(1, 2, 3);
         List<ShardEntry> shards = List.copyOf(image.shards().values());
-        assertThat(image.form(CLUSTER, shards)).isEqualTo(new Outcome.Unchanged());
-        assertThat(refused(image.form(new UUID(9, 9), shards))).isEqualTo(ErrorCode.WRONG_CLUSTER);
+        assertThat(BrokerTransitions.form(image, CLUSTER, shards)).isEqualTo(new Outcome.Unchanged());
+        assertThat(refused(BrokerTransitions.form(image, new UUID(9, 9), shards)))
+                .isEqualTo(ErrorCode.WRONG_CLUSTER);
     }
 
     @Test
@@ -90,10 +91,10 @@ public final class ClusterImageTest {
     void partitionsAreAddedAndReadyOnceTheirShardsHaveThem() {
         NewTopic wanted = new NewTopic(
                 new UUID(2, 1), Namespace.DEFAULT, "a", 2, 1, Placement.MODULO, Map.of(), Map.of(), List.of(), null);
-        ClusterImage image = changed(formed(3).create(wanted));
+        ClusterImage image = changed(TopicChanges.create(formed(3), wanted));
         assertThat(refused(TopicChanges.addPartitions(image, wanted.id(), 5, Map.of())))
                 .isEqualTo(ErrorCode.INVALID_REQUEST);
-        image = changed(image.ready(wanted.id()));
+        image = changed(TopicChanges.ready(image, wanted.id()));
         ClusterImage before = image;
         image = changed(TopicChanges.addPartitions(image, wanted.id(), 5, Map.of()));
         Topic topic = Objects.requireNonNull(image.topic(Namespace.DEFAULT.qualify("a")));
@@ -106,7 +107,7 @@ public final class ClusterImageTest {
                         .map(Topic.Partition::chain)
                         .toList());
         assertThat(TopicChanges.addPartitions(image, wanted.id(), 5, Map.of())).isEqualTo(new Outcome.Unchanged());
-        image = changed(image.ready(wanted.id()));
+        image = changed(TopicChanges.ready(image, wanted.id()));
         assertThat(Objects.requireNonNull(image.topic(Namespace.DEFAULT.qualify("a")))
                         .isGrowing())
                 .isFalse();
@@ -120,8 +121,8 @@ public final class ClusterImageTest {
     void aTopicWithUnorderedQueuesGetsMorePartitions() {
         NewTopic wanted = new NewTopic(
                 new UUID(2, 1), Namespace.DEFAULT, "a", 2, 1, Placement.MODULO, Map.of(), Map.of(), List.of(), null);
-        ClusterImage image = changed(formed(1).create(wanted));
-        image = changed(image.ready(wanted.id()));
+        ClusterImage image = changed(TopicChanges.create(formed(1), wanted));
+        image = changed(TopicChanges.ready(image, wanted.id()));
         QueueEntry queue = new QueueEntry(
                 new UUID(3, 1), "work", QueueEntry.State.CREATING, true, unordered(QueueEntry.Settings.DEFAULT));
         image = changed(QueueChanges.put(image, wanted.id(), queue));
@@ -138,7 +139,7 @@ public final class ClusterImageTest {
         assertThat(refused(QueueChanges.put(image, wanted.id(), live.withState(QueueEntry.State.DELETING))))
                 .as("while shards attach the queue to new partitions")
                 .isEqualTo(ErrorCode.QUEUE_NOT_READY);
-        image = changed(image.ready(wanted.id()));
+        image = changed(TopicChanges.ready(image, wanted.id()));
         changed(QueueChanges.put(image, wanted.id(), live.withState(QueueEntry.State.DELETING)));
     }
 
@@ -158,8 +159,8 @@ public final class ClusterImageTest {
 
     @Test
     void aTopicOfKeyRangesKeepsItsPartitionsBeforeFormats3() {
-        ClusterImage image = changed(formed(1).create(topic(1, "a", 1)));
-        image = changed(image.ready(new UUID(2, 1)));
+        ClusterImage image = changed(TopicChanges.create(formed(1), topic(1, "a", 1)));
+        image = changed(TopicChanges.ready(image, new UUID(2, 1)));
         assertThat(refused(TopicChanges.addPartitions(image, new UUID(2, 1), 2, Map.of())))
                 .isEqualTo(ErrorCode.INVALID_REQUEST);
     }
@@ -174,7 +175,8 @@ public final class ClusterImageTest {
         ClusterImage raised = changed(image.raiseFormats(3));
         assertThat(raised.formats()).isEqualTo(3);
         assertThat(raised.raiseFormats(2)).isEqualTo(new Outcome.Unchanged());
-        assertThat(changed(raised.create(topic(1, "a", 1))).formats()).isEqualTo(3);
+        assertThat(changed(TopicChanges.create(raised, topic(1, "a", 1))).formats())
+                .isEqualTo(3);
         MemoryRows rows = new MemoryRows();
         MetadataRows.write(rows, ClusterImage.EMPTY, raised);
         assertThat(MetadataRows.read(rows)).isEqualTo(raised);
@@ -182,8 +184,8 @@ public final class ClusterImageTest {
 
     @Test
     void laysPartitionsOnTheShardsThatCarryTheFewest() {
-        ClusterImage image = changed(formed(3).create(topic(1, "a", 4)));
-        image = changed(image.create(topic(2, "b", 5)));
+        ClusterImage image = changed(TopicChanges.create(formed(3), topic(1, "a", 4)));
+        image = changed(TopicChanges.create(image, topic(2, "b", 5)));
         Map<Integer, Integer> load = new TreeMap<>();
         image.topics()
                 .all()
@@ -194,14 +196,15 @@ public final class ClusterImageTest {
 
     @Test
     void laysATopicBesideAnotherOne() {
-        ClusterImage image = changed(formed(3).create(topic(1, "a", 4)));
-        image = changed(image.create(topic(2, "odd", 1)));
-        image = changed(image.create(beside(3, "b", 8, new UUID(2, 1))));
+        ClusterImage image = changed(TopicChanges.create(formed(3), topic(1, "a", 4)));
+        image = changed(TopicChanges.create(image, topic(2, "odd", 1)));
+        image = changed(TopicChanges.create(image, beside(3, "b", 8, new UUID(2, 1))));
         assertThat(shards(image, "b").subList(0, 4)).isEqualTo(shards(image, "a"));
         assertThat(shards(image, "b").subList(4, 8))
                 .as("the keys of each are half of those of its counterpart")
                 .isEqualTo(shards(image, "a"));
-        assertThat(refused(image.create(beside(4, "c", 8, new UUID(9, 9))))).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
+        assertThat(refused(TopicChanges.create(image, beside(4, "c", 8, new UUID(9, 9)))))
+                .isEqualTo(ErrorCode.UNKNOWN_TOPIC);
     }
 
     private static NewTopic beside(long id, String name, int partitions, UUID other) {
@@ -227,20 +230,20 @@ public final class ClusterImageTest {
     @Test
     void aTopicGoesThroughItsStatesAndKeepsItsNameUntilItIsGone() {
         NewTopic wanted = topic(1, "a", 1);
-        ClusterImage image = changed(formed(1).create(wanted));
-        assertThat(refused(image.create(topic(2, "a", 1)))).isEqualTo(ErrorCode.TOPIC_ALREADY_EXISTS);
-        assertThat(image.create(wanted)).isEqualTo(new Outcome.Unchanged());
-        assertThat(refused(image.gone(wanted.id()))).isEqualTo(ErrorCode.INVALID_REQUEST);
-        image = changed(image.ready(wanted.id()));
-        assertThat(image.ready(wanted.id())).isEqualTo(new Outcome.Unchanged());
-        image = changed(image.delete(wanted.id()));
-        assertThat(image.delete(wanted.id())).isEqualTo(new Outcome.Unchanged());
-        assertThat(refused(image.ready(wanted.id()))).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
+        ClusterImage image = changed(TopicChanges.create(formed(1), wanted));
+        assertThat(refused(TopicChanges.create(image, topic(2, "a", 1)))).isEqualTo(ErrorCode.TOPIC_ALREADY_EXISTS);
+        assertThat(TopicChanges.create(image, wanted)).isEqualTo(new Outcome.Unchanged());
+        assertThat(refused(TopicChanges.gone(image, wanted.id()))).isEqualTo(ErrorCode.INVALID_REQUEST);
+        image = changed(TopicChanges.ready(image, wanted.id()));
+        assertThat(TopicChanges.ready(image, wanted.id())).isEqualTo(new Outcome.Unchanged());
+        image = changed(TopicChanges.delete(image, wanted.id()));
+        assertThat(TopicChanges.delete(image, wanted.id())).isEqualTo(new Outcome.Unchanged());
+        assertThat(refused(TopicChanges.ready(image, wanted.id()))).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
         assertThat(refused(altered(image, wanted.id(), Map.of()))).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
-        assertThat(refused(image.create(topic(2, "a", 1)))).isEqualTo(ErrorCode.TOPIC_NOT_READY);
-        image = changed(image.gone(wanted.id()));
-        assertThat(image.gone(wanted.id())).isEqualTo(new Outcome.Unchanged());
-        image = changed(image.create(topic(2, "a", 1)));
+        assertThat(refused(TopicChanges.create(image, topic(2, "a", 1)))).isEqualTo(ErrorCode.TOPIC_NOT_READY);
+        image = changed(TopicChanges.gone(image, wanted.id()));
+        assertThat(TopicChanges.gone(image, wanted.id())).isEqualTo(new Outcome.Unchanged());
+        image = changed(TopicChanges.create(image, topic(2, "a", 1)));
         assertThat(idOf(image.topic(Namespace.DEFAULT.qualify("a")))).isEqualTo(new UUID(2, 2));
     }
 
@@ -248,7 +251,7 @@ public final class ClusterImageTest {
     void refusesMoreReplicasThanBrokers() {
         NewTopic wanted = new NewTopic(
                 new UUID(2, 1), Namespace.DEFAULT, "a", 1, 3, Placement.RANGES, Map.of(), Map.of(), List.of(), null);
-        assertThat(refused(formed(1).create(wanted))).isEqualTo(ErrorCode.REPLICATION_UNSUPPORTED);
+        assertThat(refused(TopicChanges.create(formed(1), wanted))).isEqualTo(ErrorCode.REPLICATION_UNSUPPORTED);
     }
 
     @Test
@@ -267,7 +270,7 @@ public final class ClusterImageTest {
     @ParameterizedTest
     @ValueSource(strings = {"", ".", "..", "a b", "a/b", "ä", "a\n", "__consumer_offsets"})
     void refusesIllegalNames(String name) {
-        assertThat(refused(formed(1).create(topic(1, name, 1)))).isEqualTo(ErrorCode.INVALID_TOPIC_NAME);
+        assertThat(refused(TopicChanges.create(formed(1), topic(1, name, 1)))).isEqualTo(ErrorCode.INVALID_TOPIC_NAME);
     }
 
     @Test
@@ -290,10 +293,10 @@ public final class ClusterImageTest {
             String name = "t" + random.nextInt(8);
             Topic known = image.topic(Namespace.DEFAULT.qualify(name));
             Outcome outcome = switch (random.nextInt(7)) {
-                case 0, 1 -> image.create(topic(random.nextLong(), name, 1 + random.nextInt(9)));
-                case 2 -> image.ready(idOf(known));
-                case 3 -> image.delete(idOf(known));
-                case 4 -> image.gone(idOf(known));
+                case 0, 1 -> TopicChanges.create(image, topic(random.nextLong(), name, 1 + random.nextInt(9)));
+                case 2 -> TopicChanges.ready(image, idOf(known));
+                case 3 -> TopicChanges.delete(image, idOf(known));
+                case 4 -> TopicChanges.gone(image, idOf(known));
                 case 5 -> altered(image, idOf(known), Map.of("k", "v" + random.nextInt(3)));
                 default -> image.takeProducerIds(1 + random.nextInt(5));
             };

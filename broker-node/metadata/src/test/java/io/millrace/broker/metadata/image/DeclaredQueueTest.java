@@ -34,7 +34,7 @@ final class DeclaredQueueTest {
         assertThat(topic.isPending()).isTrue();
         assertThat(QueueChanges.declare(image, TOPIC, QUEUE)).as("a retry").isEqualTo(new Outcome.Unchanged());
 
-        image = changed(image.ready(TOPIC.id()));
+        image = changed(TopicChanges.ready(image, TOPIC.id()));
         topic = Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")));
         assertThat(topic.isPending()).isFalse();
         assertThat(topic.isGrowing()).isFalse();
@@ -66,7 +66,7 @@ final class DeclaredQueueTest {
                 .isEqualTo(new Outcome.Unchanged());
 
         image = changed(QueueChanges.declare(image, ClusterImageTest.topic(2, "next", 1), queue(2, "work")));
-        image = changed(image.gone(TOPIC.id()));
+        image = changed(TopicChanges.gone(image, TOPIC.id()));
         assertThat(Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")))
                         .name())
                 .isEqualTo("next");
@@ -75,7 +75,7 @@ final class DeclaredQueueTest {
     @Test
     void aTopicWithOtherQueuesStays() {
         ClusterImage image = changed(QueueChanges.declare(FORMED, TOPIC, QUEUE));
-        image = changed(image.ready(TOPIC.id()));
+        image = changed(TopicChanges.ready(image, TOPIC.id()));
         image = changed(QueueChanges.put(image, TOPIC.id(), queue(2, "second").withState(QueueEntry.State.CREATING)));
         assertThat(refused(QueueChanges.drop(image, TOPIC.id(), QUEUE.id()))).isEqualTo(ErrorCode.INVALID_REQUEST);
     }

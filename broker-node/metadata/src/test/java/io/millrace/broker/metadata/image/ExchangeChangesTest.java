@@ -36,8 +36,8 @@ final class ExchangeChangesTest {
 
     private static ClusterImage current() {
         ClusterImage image = changed(ClusterImageTest.formed(1).raiseFormats(2));
-        image = changed(image.create(ClusterImageTest.topic(1, "orders", 1)));
-        return changed(image.ready(TOPIC));
+        image = changed(TopicChanges.create(image, ClusterImageTest.topic(1, "orders", 1)));
+        return changed(TopicChanges.ready(image, TOPIC));
     }
 
     private static QueueEntry queue(String name) {
@@ -83,7 +83,7 @@ final class ExchangeChangesTest {
                 changed(QueueChanges.remove(full(), TOPIC, queue("q").id()));
         assertThat(image.exchanges(Namespace.DEFAULT).stored()).containsOnlyKeys("amq.topic");
         assertThat(image.exchanges(Namespace.DEFAULT).bindings()).isZero();
-        ClusterImage topicGone = changed(changed(full().delete(TOPIC)).gone(TOPIC));
+        ClusterImage topicGone = changed(TopicChanges.gone(changed(TopicChanges.delete(full(), TOPIC)), TOPIC));
         assertThat(topicGone.exchanges(Namespace.DEFAULT).bindings()).isZero();
     }
 

@@ -52,8 +52,8 @@ final class NamespaceChangesTest {
 
     private static ClusterImage full() {
         ClusterImage image = changed(NamespaceChanges.put(empty(), ACME));
-        image = changed(image.create(orders(TOPIC, ACME)));
-        image = changed(image.create(orders(new UUID(2, 2), Namespace.DEFAULT)));
+        image = changed(TopicChanges.create(image, orders(TOPIC, ACME)));
+        image = changed(TopicChanges.create(image, orders(new UUID(2, 2), Namespace.DEFAULT)));
         image = changed(ExchangeChanges.put(image, ACME, exchange("x")));
         image = changed(ExchangeChanges.put(image, Namespace.DEFAULT, exchange("acme\0x")));
         image = changed(ExchangeChanges.bind(
@@ -75,13 +75,14 @@ final class NamespaceChangesTest {
         assertThat(image.topic(Namespace.DEFAULT, TOPIC)).isNull();
         assertThat(image.topic(Namespace.DEFAULT.qualify("acme\0orders"))).isNull();
         assertThat(image.exchanges(Namespace.DEFAULT).get("x")).isNull();
-        assertThat(refusal(image.create(orders(new UUID(2, 3), ACME)))).isEqualTo(ErrorCode.TOPIC_ALREADY_EXISTS);
+        assertThat(refusal(TopicChanges.create(image, orders(new UUID(2, 3), ACME))))
+                .isEqualTo(ErrorCode.TOPIC_ALREADY_EXISTS);
     }
 
     @Test
     void nothingIsCreatedInANamespaceThatDoesNotExist() {
         assertThat(List.of(
-                        empty().create(orders(TOPIC, ACME)),
+                        TopicChanges.create(empty(), orders(TOPIC, ACME)),
                         ExchangeChanges.put(empty(), ACME, exchange("x")),
                         AccessChanges.putUser(empty(), SHOP, null),
                         AccessChanges.putRules(empty(), List.of(RULE))))
@@ -105,11 +106,12 @@ final class NamespaceChangesTest {
     void onlyANamespaceWithoutTopicsAndUsersIsRemovedAndItsRulesGoWithIt() {
         ClusterImage withoutUser = changed(AccessChanges.removeUser(full(), "shop"));
         assertThat(refusal(NamespaceChanges.remove(withoutUser, ACME))).isEqualTo(ErrorCode.NAMESPACE_NOT_EMPTY);
-        assertThat(refusal(NamespaceChanges.remove(changed(full().delete(TOPIC)), ACME)))
+        assertThat(refusal(NamespaceChanges.remove(changed(TopicChanges.delete(full(), TOPIC)), ACME)))
                 .isEqualTo(ErrorCode.NAMESPACE_NOT_EMPTY);
 
-        ClusterImage removed = changed(NamespaceChanges.remove(changed(withoutUser.delete(TOPIC)), ACME));
-        assertThat(changed(removed.gone(TOPIC)).namespaces().all()).containsExactly(Namespace.DEFAULT);
+        ClusterImage removed = changed(NamespaceChanges.remove(changed(TopicChanges.delete(withoutUser, TOPIC)), ACME));
+        assertThat(changed(TopicChanges.gone(removed, TOPIC)).namespaces().all())
+                .containsExactly(Namespace.DEFAULT);
         ClusterImage again = changed(NamespaceChanges.put(removed, ACME));
         assertThat(again.exchanges(ACME).stored()).isEmpty();
         assertThat(again.access().storedRules()).isEmpty();

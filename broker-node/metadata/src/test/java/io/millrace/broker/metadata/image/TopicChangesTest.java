@@ -23,9 +23,9 @@ class TopicChangesTest {
 
     private static ClusterImage grown(int from, int... counts) {
         ClusterImage image =
-                changed(changed(formed(3).raiseFormats(Formats.THIRD)).create(topic(1, "a", from)));
+                changed(TopicChanges.create(changed(formed(3).raiseFormats(Formats.THIRD)), topic(1, "a", from)));
         for (int count : counts) {
-            image = changed(TopicChanges.addPartitions(changed(image.ready(ID)), ID, count, Map.of()));
+            image = changed(TopicChanges.addPartitions(changed(TopicChanges.ready(image, ID)), ID, count, Map.of()));
         }
         return image;
     }
@@ -78,7 +78,7 @@ class TopicChangesTest {
                     Map.of(),
                     List.of(),
                     ID);
-            ClusterImage image = changed(grown(3, 5).create(beside));
+            ClusterImage image = changed(TopicChanges.create(grown(3, 5), beside));
             List<Topic.Partition> first = partitions(image, ID);
             List<Topic.Partition> second = partitions(image, beside.id());
             for (long coordinate = 0; coordinate < KeyRange.END; coordinate += STEP) {
@@ -92,8 +92,9 @@ class TopicChangesTest {
     @Test
     void aNameWithTwoUnderscoresNeedsFormats3() {
         ClusterImage image = changed(formed(1).raiseFormats(Formats.SECOND));
-        assertThat(refused(image.create(topic(1, "__heartbeat", 1)))).isEqualTo(ErrorCode.INVALID_TOPIC_NAME);
-        assertThat(changed(changed(image.raiseFormats(Formats.THIRD)).create(topic(1, "__heartbeat", 1)))
+        assertThat(refused(TopicChanges.create(image, topic(1, "__heartbeat", 1))))
+                .isEqualTo(ErrorCode.INVALID_TOPIC_NAME);
+        assertThat(changed(TopicChanges.create(changed(image.raiseFormats(Formats.THIRD)), topic(1, "__heartbeat", 1)))
                         .topic(ID))
                 .isNotNull();
     }

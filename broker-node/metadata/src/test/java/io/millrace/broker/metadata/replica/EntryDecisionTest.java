@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
+import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.Formats;
@@ -43,7 +44,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Entries that a faulty or newer broker sends: the leader refuses them, and a log that holds one already is applied to its end. */
 final class EntryDecisionTest {
-    private static final ClusterImage FORMED = ((Outcome.Changed) ClusterImage.EMPTY.form(
+    private static final ClusterImage FORMED = ((Outcome.Changed) BrokerTransitions.form(
+                    ClusterImage.EMPTY,
                     new UUID(1, 2),
                     List.of(
                             new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),

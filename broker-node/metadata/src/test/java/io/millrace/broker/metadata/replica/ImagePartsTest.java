@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.ExchangeChanges;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.testing.Seeds;
@@ -48,12 +49,14 @@ class ImagePartsTest {
             int number = random.nextInt(20);
             UUID id = new UUID(2, number);
             Outcome outcome = switch (random.nextInt(5)) {
-                case 0, 1 -> image.create(ClusterImageTest.topic(number, "topic-" + number, 1 + random.nextInt(9)));
-                case 2 -> image.ready(id);
+                case 0, 1 ->
+                    TopicChanges.create(
+                            image, ClusterImageTest.topic(number, "topic-" + number, 1 + random.nextInt(9)));
+                case 2 -> TopicChanges.ready(image, id);
                 case 3 ->
                     ClusterImageTest.altered(
                             image, id, Map.of("retention.millis", Integer.toString(1_000 + random.nextInt(9))));
-                default -> random.nextBoolean() ? image.delete(id) : image.gone(id);
+                default -> random.nextBoolean() ? TopicChanges.delete(image, id) : TopicChanges.gone(image, id);
             };
             image = outcome instanceof Outcome.Changed changed ? changed.image() : image;
             parts.share(image); // the own replica, which may be ahead
@@ -66,9 +69,9 @@ class ImagePartsTest {
 
     @Test
     void unchangedTopicsAreSharedWithTheOwnReplica() {
-        ClusterImage replica =
-                ClusterImageTest.changed(ClusterImageTest.formed(1).create(ClusterImageTest.topic(1, "old", 1)));
-        ClusterImage next = ClusterImageTest.changed(replica.create(ClusterImageTest.topic(2, "new", 1)));
+        ClusterImage replica = ClusterImageTest.changed(
+                TopicChanges.create(ClusterImageTest.formed(1), ClusterImageTest.topic(1, "old", 1)));
+        ClusterImage next = ClusterImageTest.changed(TopicChanges.create(replica, ClusterImageTest.topic(2, "new", 1)));
         ImageParts parts = new ImageParts();
         var unused = join(parts, ImageParts.split(replica, ClusterImage.EMPTY));
 
@@ -84,9 +87,11 @@ class ImagePartsTest {
     void aChangeCostsTheSameWhateverElseThereIs() {
         ClusterImage before = ClusterImageTest.formed(1);
         for (int i = 0; i < 50; i++) {
-            before = ClusterImageTest.changed(before.create(ClusterImageTest.topic(i, "topic-" + i, 100)));
+            before =
+                    ClusterImageTest.changed(TopicChanges.create(before, ClusterImageTest.topic(i, "topic-" + i, 100)));
         }
-        ClusterImage after = ClusterImageTest.changed(before.create(ClusterImageTest.topic(99, "one-more", 1)));
+        ClusterImage after =
+                ClusterImageTest.changed(TopicChanges.create(before, ClusterImageTest.topic(99, "one-more", 1)));
         assertThat(ImageParts.split(after, before))
                 .singleElement()
                 .satisfies(part -> assertThat(part.getTopicsCount()).isEqualTo(1));
@@ -120,7 +125,7 @@ class ImagePartsTest {
                 .hasSizeGreaterThan(1)
                 .allSatisfy(part -> assertThat(part.getSerializedSize()).isLessThan(2 << 20));
         assertThat(join(parts, changes)).isEqualTo(after);
-        ClusterImage last = ClusterImageTest.changed(after.create(ClusterImageTest.topic(1, "t", 1)));
+        ClusterImage last = ClusterImageTest.changed(TopicChanges.create(after, ClusterImageTest.topic(1, "t", 1)));
         assertThat(ImageParts.split(last, after))
                 .singleElement()
                 .satisfies(part -> assertThat(part.hasAccess()).isFalse());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
+import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
@@ -20,8 +21,8 @@ class PartitionsTest {
 
     private static ClusterImage withTopic() {
         ClusterImage.NewTopic topic = ClusterImageTest.topic(1, "t", 1);
-        ClusterImage created = ClusterImageTest.changed(FORMED.create(topic));
-        return ClusterImageTest.changed(created.ready(topic.id()));
+        ClusterImage created = ClusterImageTest.changed(TopicChanges.create(FORMED, topic));
+        return ClusterImageTest.changed(TopicChanges.ready(created, topic.id()));
     }
 
     private static ErrorCode refusal(ThrowingCallable call) {

@@ -30,7 +30,7 @@ class EpochBasesTest {
         for (int round = 0; round < 100; round++) {
             Map<Integer, Integer> bases = EpochBases.of(image, shard -> terms[shard]);
             NewTopic wanted = topic(2L * round, "t", 1).withEpochBases(bases);
-            image = changed(changed(image.create(wanted)).ready(wanted.id()));
+            image = changed(TopicChanges.ready(changed(TopicChanges.create(image, wanted)), wanted.id()));
             image = changed(TopicChanges.addPartitions(image, wanted.id(), 2, bases));
             Topic topic = Objects.requireNonNull(image.topic(wanted.id()));
             for (Topic.Partition partition : topic.partitions()) {
@@ -40,8 +40,8 @@ class EpochBasesTest {
             for (Topic.Partition partition : topic.partitions()) {
                 highest = Math.max(highest, epoch(partition, terms));
             }
-            image = changed(changed(image.delete(wanted.id())).gone(wanted.id()));
-            image = changed(image.create(topic(2L * round + 1, "other-" + round, 1))); // takes the place
+            image = changed(TopicChanges.gone(changed(TopicChanges.delete(image, wanted.id())), wanted.id()));
+            image = changed(TopicChanges.create(image, topic(2L * round + 1, "other-" + round, 1))); // takes the place
         }
     }
 

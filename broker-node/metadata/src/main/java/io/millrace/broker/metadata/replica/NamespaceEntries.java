@@ -1,0 +1,61 @@
+package io.millrace.broker.metadata.replica;
+
+import io.millrace.broker.metadata.exchange.BindingEntry;
+import io.millrace.broker.metadata.exchange.ExchangeEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.name.Namespace;
+import io.millrace.internal.v1.Bind;
+import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.internal.v1.PutExchange;
+import io.millrace.internal.v1.PutNamespace;
+import io.millrace.internal.v1.RemoveExchange;
+import io.millrace.internal.v1.RemoveNamespace;
+import io.millrace.internal.v1.Unbind;
+
+/** Changes namespaces, exchanges and bindings. Each method is one {@link MetadataShard#change}. Thread safe. */
+public record NamespaceEntries(MetadataShard metadata) {
+    /** Creates a namespace, unless it exists. */
+    public ClusterImage put(Namespace namespace) {
+        Formats.require(Formats.SECOND, metadata.image(), "Creating a namespace");
+        return metadata.change(MetadataEntry.newBuilder()
+                .setPutNamespace(PutNamespace.newBuilder().setNamespace(ExchangeCodec.row(namespace))));
+    }
+
+    /** Removes a namespace with its exchanges and rules. */
+    public ClusterImage remove(Namespace namespace) {
+        Formats.require(Formats.SECOND, metadata.image(), "Deleting a namespace");
+        return metadata.change(MetadataEntry.newBuilder()
+                .setRemoveNamespace(RemoveNamespace.newBuilder().setName(namespace.name())));
+    }
+
+    /** Creates an exchange. */
+    public ClusterImage put(Namespace namespace, ExchangeEntry exchange) {
+        return changeExchanges(MetadataEntry.newBuilder()
+                .setPutExchange(PutExchange.newBuilder().setExchange(ExchangeCodec.row(namespace, exchange))));
+    }
+
+    /** Removes an exchange with its bindings. */
+    public ClusterImage removeExchange(Namespace namespace, String name, boolean ifUnused) {
+        return changeExchanges(MetadataEntry.newBuilder()
+                .setRemoveExchange(RemoveExchange.newBuilder()
+                        .setName(name)
+                        .setNamespace(namespace.stored())
+                        .setIfUnused(ifUnused)));
+    }
+
+    public ClusterImage bind(Namespace namespace, String source, BindingEntry binding) {
+        return changeExchanges(MetadataEntry.newBuilder()
+                .setBind(Bind.newBuilder().setBinding(ExchangeCodec.row(namespace, source, binding))));
+    }
+
+    public ClusterImage unbind(Namespace namespace, String source, BindingEntry binding) {
+        return changeExchanges(MetadataEntry.newBuilder()
+                .setUnbind(Unbind.newBuilder().setBinding(ExchangeCodec.row(namespace, source, binding))));
+    }
+
+    private ClusterImage changeExchanges(MetadataEntry.Builder entry) {
+        Formats.require(Formats.SECOND, metadata.image(), "Changing exchanges and bindings");
+        return metadata.change(entry);
+    }
+}
