@@ -21,4 +21,4 @@ s/^(readers orders [0-9]+) [0-9-]+ ([0-9]+ [0-9]+ 0 - - -)$/\1 EPOCH \2/
 /^ (message\.id\.window\.millis|retain\.unconsumed\.(bytes|millis))=/d
 
 # All topics have the replication of the cluster, which the message says.
-s/(Unable to replicate the partition 3|Replication 3 is asked for).*/REPLICATION/
+s/(Unable to replicate the partition 3|Invalid replication factor 3).*/REPLICATION/

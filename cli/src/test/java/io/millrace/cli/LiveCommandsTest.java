@@ -174,7 +174,7 @@ class LiveCommandsTest {
         fake.out.reset();
         assertThat(run(fake.plain(), "topic", "trim", orders, "--before", "offset:3", "--yes"))
                 .isEqualTo(ExitCode.REFUSED.number());
-        assertThat(fake.err()).contains("it cannot begin at 3");
+        assertThat(fake.err()).contains("Cannot delete records before offset 3");
     }
 
     @Test

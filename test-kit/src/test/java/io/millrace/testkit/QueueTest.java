@@ -131,7 +131,7 @@ class QueueTest {
         client.admin().createTopic(NewTopic.of(topic, 2).placedBy(Placement.MODULO));
         String queue = millrace.name("work");
         client.queues().create(queue, topic, true, FAST);
-        assertThatThrownBy(() -> client.admin().addPartitions(topic, 5)).hasMessageContaining("in their order");
+        assertThatThrownBy(() -> client.admin().addPartitions(topic, 5)).hasMessageContaining("of each key in order");
         client.queues().alter(queue, FAST.withKeyed(false));
         publish(client, topic, 0, 100, 20);
         ConcurrentLinkedQueue<Integer> partitions = new ConcurrentLinkedQueue<>();

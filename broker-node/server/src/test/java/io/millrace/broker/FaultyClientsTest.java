@@ -120,7 +120,7 @@ class FaultyClientsTest {
                             .changeMetadata(ChangeMetadataRequest.newBuilder()
                                     .setEntry(entry)
                                     .build()))
-                    .withMessageContaining("invalid entry");
+                    .withMessageContaining("invalid metadata entry");
         } finally {
             channel.shutdownNow();
         }

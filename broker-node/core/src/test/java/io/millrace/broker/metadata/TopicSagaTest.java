@@ -297,7 +297,7 @@ final class TopicSagaTest {
             assertThat(declare.apply("second"))
                     .failsWithin(Duration.ofSeconds(30))
                     .withThrowableThat()
-                    .withMessageContaining("A queue of this name exists");
+                    .withMessageContaining("A queue with this name already exists");
             assertThat(life.metadata.image().topics().all()).containsExactly(queue.topic());
             assertThat(queue.topic().features()).isEmpty();
             assertThat(life.shard.partitions()).hasSize(1);

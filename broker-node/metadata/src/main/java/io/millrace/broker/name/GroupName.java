@@ -33,7 +33,7 @@ public final class GroupName {
         return Fault.of(
                 ErrorCode.INVALID_GROUP_NAME,
                 resource(group),
-                "A group name has 1 to " + MAX_BYTES + " bytes in UTF-8 and no control characters.");
+                "A group name must have 1 to " + MAX_BYTES + " bytes in UTF-8 and no control characters.");
     }
 
     /** Whether a cluster with formats 1 or 2 can have a group of this name. Shards store it with its namespace. */

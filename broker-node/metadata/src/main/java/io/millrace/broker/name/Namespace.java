@@ -34,9 +34,8 @@ public record Namespace(String name) implements Comparable<Namespace> {
                 : Fault.of(
                         ErrorCode.INVALID_REQUEST,
                         "namespace",
-                        "The name of a namespace has 1 to " + MAX_LENGTH
-                                + " of the characters a-z A-Z 0-9 . _ -, is not '.' or '..', and does not begin with"
-                                + " '__'.");
+                        "A namespace name must have 1 to " + MAX_LENGTH
+                                + " characters from a-z A-Z 0-9 . _ - and must not be '.' or '..' or start with '__'.");
     }
 
     /**
@@ -57,7 +56,8 @@ public record Namespace(String name) implements Comparable<Namespace> {
         return Fault.of(
                 ErrorCode.UNKNOWN_NAMESPACE,
                 resource(),
-                "There is no namespace " + name + " that the client may use. List the namespaces, or create it first.");
+                "There is no namespace " + name
+                        + ", or the client has no access to it. List the namespaces, or create it first.");
     }
 
     /** Returns the name of the namespace in faults. */

@@ -29,12 +29,13 @@ public final class TopicName {
         if (!isLegal(name)) {
             return refused(
                     name,
-                    "A topic name has 1 to " + MAX_LENGTH
-                            + " of the characters a-z A-Z 0-9 . _ - and is not '.' or '..'.");
+                    "A topic name must have 1 to " + MAX_LENGTH
+                            + " characters from a-z A-Z 0-9 . _ - and must not be '.' or '..'.");
         }
         if (RESERVED.contains(name)) {
             return refused(
-                    name, "The name is reserved, because Apache Kafka uses it for an internal topic. Choose another.");
+                    name,
+                    "The name is reserved, because Apache Kafka uses it for an internal topic. Choose another name.");
         }
         return null;
     }
@@ -71,7 +72,8 @@ public final class TopicName {
                 : Fault.of(
                         ErrorCode.INVALID_QUEUE_NAME,
                         "queue/" + printable(name),
-                        "A queue name has 1 to " + MAX_QUEUE_BYTES + " bytes in UTF-8 and no control characters.");
+                        "A queue name must have 1 to " + MAX_QUEUE_BYTES
+                                + " bytes in UTF-8 and no control characters.");
     }
 
     /** Whether a cluster with formats 1 can have a queue of this name. */

@@ -19,7 +19,7 @@ public record Move(int shard, Set<Integer> to, Set<Integer> from, String state, 
 
     /** Returns a copy that reports the failure of the last step. */
     public Move failed(String why) {
-        return new Move(shard, to, from, state + "; the last try failed: " + why, waits);
+        return new Move(shard, to, from, state + "; the last attempt failed: " + why, waits);
     }
 
     /** Formats the move, such as "shard 2: broker 3 → broker 4, opening". */

@@ -120,7 +120,7 @@ public final class Reconciler {
             add(id, missing, surplus, copying == null ? catchingUp(id, shard, missing) : copying, false);
         } else {
             Next next = isFull
-                    ? new Next(null, "waits for other shards to be moved")
+                    ? new Next(null, "waiting for other shards to be moved")
                     : next(id, shard, wanted, missing, surplus);
             if (next.step() != null) {
                 moving++;
@@ -149,16 +149,16 @@ public final class Reconciler {
     private String catchingUp(int id, Seen.Shard shard, Set<Seat> missing) {
         return missing.stream()
                 .filter(seat -> seen.isOpen(seat, id))
-                .map(seat -> "broker " + seat.broker() + " catches up, at " + Math.max(0, seen.applied(seat, id))
-                        + " of " + shard.index())
+                .map(seat -> "broker " + seat.broker() + " is catching up, at entry "
+                        + Math.max(0, seen.applied(seat, id)) + " of " + shard.index())
                 .findFirst()
-                .orElse("its members are being changed");
+                .orElse("its replica set is being changed");
     }
 
     /** @param step null: no step is possible */
     private record Next(@Nullable Step step, String state) {}
 
-    private static final Next NO_MAJORITY = new Next(null, "a majority of its replicas is not there, or far behind");
+    private static final Next NO_MAJORITY = new Next(null, "a majority of its replicas is unavailable or lagging");
 
     private Next next(int id, Seen.Shard shard, Set<Seat> wanted, Set<Seat> missing, Set<Seat> surplus) {
         if (surplus.contains(shard.leader())) {
@@ -169,7 +169,7 @@ public final class Reconciler {
             if (heir != null) {
                 return new Next(
                         new Step.HandOver(id, shard.leader().broker(), heir),
-                        "leadership goes to broker " + heir.broker());
+                        "transferring leadership to broker " + heir.broker());
             }
         }
         String obstacle = null;
@@ -181,17 +181,17 @@ public final class Reconciler {
                 return new Next(
                         new Step.Refill(
                                 id, seat, seen.damage(seat, id), shard.leader().broker(), shard.voters()),
-                        "the damaged replica on broker " + seat.broker() + " is rebuilt");
+                        "the damaged replica on broker " + seat.broker() + " is being rebuilt");
             }
             String why = obstacle(id, seat);
             if (why != null) {
                 obstacle = why;
             } else if (!seen.isOpen(seat, id)) {
-                return new Next(new Step.Open(id, seat), "broker " + seat.broker() + " begins a replica");
+                return new Next(new Step.Open(id, seat), "broker " + seat.broker() + " is creating a replica");
             } else if (seen.applied(seat, id) + 1 < shard.firstIndex()) {
                 return new Next(
                         new Step.Copy(id, seat, shard.leader().broker()),
-                        "broker " + seat.broker() + " copies the shard: the log of its leader begins at entry "
+                        "broker " + seat.broker() + " is copying the shard, because the leader's log starts at entry "
                                 + shard.firstIndex());
             } else {
                 Seat leaving = leaving(id, shard, surplus);
@@ -208,15 +208,15 @@ public final class Reconciler {
                 ? new Next(
                         null,
                         "broker " + shard.leader().broker()
-                                + " is to give up its replica, and no other member can lead")
+                                + " is leaving the shard, but no other replica can become the leader")
                 : remove(id, shard, leaving);
     }
 
     private @Nullable String obstacle(int id, Seat seat) {
         if (!seen.isAlive(seat, id)) {
-            return "broker " + seat.broker() + " does not answer";
+            return "broker " + seat.broker() + " is not responding";
         }
-        return seen.isDamaged(seat, id) ? "the replica on broker " + seat.broker() + " is out of use" : null;
+        return seen.isDamaged(seat, id) ? "the replica on broker " + seat.broker() + " is offline" : null;
     }
 
     private Next leaveDamaged(int id, Seen.Shard shard, Seat damaged) {
@@ -226,7 +226,7 @@ public final class Reconciler {
                 : new Next(
                         next.step(),
                         "the damaged replica on broker " + damaged.broker()
-                                + " leaves the members, and will be rebuilt");
+                                + " is being removed from the replica set, and will be rebuilt");
     }
 
     /** Returns the member to remove first: a dead one before others, the leader never. */

@@ -159,7 +159,7 @@ final class ReconcilerTest {
         assertThat(plan.moves())
                 .singleElement()
                 .matches(move -> move.to().equals(Set.of(3)))
-                .matches(move -> move.state().contains("damaged replica on broker 3 leaves"));
+                .matches(move -> move.state().contains("damaged replica on broker 3 is being removed"));
 
         Map<Integer, Seen.Shard> without = Map.of(1, shard(1, 900, Map.of(seat(2), 900L)));
         seen = new Seen(seen.brokers(), without);
@@ -225,7 +225,7 @@ final class ReconcilerTest {
         Seen seen = new Seen(Map.of(1, alive(1), 2, alive(1), 3, alive(1), 4, alive(1)), Map.of(1, shard));
         Plan plan = Reconciler.plan(image, seen, Set.of(), 2);
         assertThat(plan.steps()).containsExactly(new Step.Copy(1, seat(4), 1));
-        assertThat(plan.moves()).singleElement().matches(move -> move.state().contains("copies the shard"));
+        assertThat(plan.moves()).singleElement().matches(move -> move.state().contains("is copying the shard"));
 
         Map<Integer, Seen.Broker> brokers = new HashMap<>(seen.brokers());
         brokers.put(4, new Seen.Broker(1, Map.of(), Map.of(1, 0L), Map.of(), Map.of(1, "is copied: 1 of 9 MiB")));

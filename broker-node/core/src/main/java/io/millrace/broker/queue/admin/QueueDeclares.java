@@ -64,7 +64,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
             throw Fault.of(
                             ErrorCode.UNKNOWN_QUEUE,
                             queue.resource(),
-                            "The queue was created, and deleted again by another client.")
+                            "The queue was created, but another client has already deleted it.")
                     .asException();
         }
         return new Named(topic, queue);
@@ -73,7 +73,10 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
     private Named createInSteps(
             Caller caller, Topics.Request topic, String name, Settings settings, long deadlineNanos) {
         if (topics.metadata().image().queueTopic(caller.qualify(name)) != null) {
-            throw Fault.of(ErrorCode.QUEUE_ALREADY_EXISTS, QueueEntry.resource(name), "A queue of this name exists.")
+            throw Fault.of(
+                            ErrorCode.QUEUE_ALREADY_EXISTS,
+                            QueueEntry.resource(name),
+                            "A queue with this name already exists.")
                     .asException();
         }
         topics.create(caller, topic, false, deadlineNanos);
@@ -108,7 +111,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
                             known.queue().resource(),
-                            "Nothing is deleted: topic " + topic.name()
+                            "Cannot delete the queue with its topic: topic " + topic.name()
                                     + " has other queues. Delete the queue without its topic.")
                     .asException();
         }

@@ -42,19 +42,19 @@ public final class AccessChanges {
         String fault = user.fault();
         if (fault == null && known != null && !known.equals(replaced) && !known.equals(user)) {
             fault = replaced == null
-                    ? "A user of this name exists."
-                    : "The user is not changed, because another change came first. Try again.";
+                    ? "A user with this name already exists."
+                    : "Cannot update the user because of a concurrent change. Try again.";
         }
         if (fault == null
                 && known == null
                 && user.certificatesSinceMillis() < access.certificatesSinceMillis(user.name())) {
-            fault = "The user is not created, because a user of this name has just been deleted. Try again.";
+            fault = "Cannot create the user, because a user with this name has just been deleted. Try again.";
         }
         if (fault == null && replaced != null && known == null) {
             fault = "There is no such user.";
         }
         if (fault == null && known == null && access.users().size() >= MAX_USERS) {
-            fault = "There are " + MAX_USERS + " users, which is the maximum.";
+            fault = "The maximum number of users (" + MAX_USERS + ") has been reached.";
         }
         if (fault == null && known != null && !isAdministrator(user) && isLastAdministrator(access, known)) {
             fault = "This is the last administrator. Create another one first.";
@@ -101,8 +101,8 @@ public final class AccessChanges {
         if (deleted != null && access.deleted().size() >= MAX_USERS) {
             return refused(
                     "user/" + name,
-                    "The cluster keeps the revocations of " + MAX_USERS
-                            + " deleted users, which is the maximum. Disable the user instead.");
+                    "Cannot delete the user: the cluster already stores the maximum number of revocations for deleted users ("
+                            + MAX_USERS + "). Disable the user instead.");
         }
         NavigableSet<Rule> rules = new TreeSet<>(next.storedRules());
         rules.addAll(access.denials(known));
@@ -139,7 +139,7 @@ public final class AccessChanges {
             return new Outcome.Refused(Fault.of(
                     ErrorCode.UNAUTHENTICATED,
                     "",
-                    "The login is not valid, because the password has just changed. Log in with the new one."));
+                    "Login failed because the password has just changed. Log in with the new password."));
         }
         if (!token.parent().isEmpty() && image.formats() < Formats.THIRD) {
             return needsThirdFormats();
@@ -148,7 +148,7 @@ public final class AccessChanges {
             return new Outcome.Refused(Fault.of(
                     ErrorCode.UNAUTHENTICATED,
                     "",
-                    "No token is created, because the login has just ended. Log in again."));
+                    "Cannot create the token, because the login session has ended. Log in again."));
         }
         Map<String, Token> next = new HashMap<>(access.tokens());
         next.values().removeIf(each -> each.isExpired(token.createdMillis()));
@@ -158,7 +158,9 @@ public final class AccessChanges {
                 .toList();
         if (alike.size() >= MAX_TOKENS) {
             if (!token.isSession()) {
-                return refused("user/" + token.user(), "The user has " + MAX_TOKENS + " tokens. Revoke some first.");
+                return refused(
+                        "user/" + token.user(),
+                        "The user already has the maximum of " + MAX_TOKENS + " tokens. Revoke some first.");
             }
             next.remove(alike.get(0).id());
         }
@@ -195,12 +197,16 @@ public final class AccessChanges {
 
     private static Outcome changedRules(ClusterImage image, AccessImage access, NavigableSet<Rule> rules) {
         if (rules.size() > MAX_RULES) {
-            return refused("rules", "There are at most " + MAX_RULES + " rules. Use prefixes and roles.");
+            return refused(
+                    "rules",
+                    "The cluster allows at most " + MAX_RULES
+                            + " ACL rules. Use prefixes and roles to reduce their number.");
         }
         if (rules.stream().mapToLong(rule -> rule.name().length()).sum() > MAX_RULE_CHARACTERS) {
             return refused(
                     "rules",
-                    "The names in all rules have at most " + MAX_RULE_CHARACTERS + " characters. Use prefixes.");
+                    "The names in all ACL rules must not exceed " + MAX_RULE_CHARACTERS
+                            + " characters in total. Use prefixes.");
         }
         return changed(image, access.withRules(rules));
     }
@@ -215,13 +221,15 @@ public final class AccessChanges {
 
     private static Outcome changed(ClusterImage image, AccessImage next) {
         if (image.formats() < Formats.SECOND) {
-            return refused("cluster", "Users, tokens and rules need formats " + Formats.SECOND + ".");
+            return refused(
+                    "cluster",
+                    "Users, tokens and ACL rules require the cluster to use formats " + Formats.SECOND + ".");
         }
         return Outcome.changed(image.withAccess(next));
     }
 
     private static Outcome needsThirdFormats() {
-        return refused("cluster", "The change needs formats " + Formats.THIRD + ".");
+        return refused("cluster", "This change requires the cluster to use formats " + Formats.THIRD + ".");
     }
 
     private static Outcome refused(String resource, String message) {

@@ -23,7 +23,7 @@ public final class BrokerTransitions {
                     : Outcome.refused(
                             ErrorCode.WRONG_CLUSTER,
                             "cluster/" + cluster,
-                            "This is cluster " + image.clusterId() + ".");
+                            "The cluster is already formed, with id " + image.clusterId() + ".");
         }
         List<Integer> data = initialShards.stream()
                 .filter(shard -> shard.kind() == ShardEntry.Kind.DATA)
@@ -31,7 +31,8 @@ public final class BrokerTransitions {
                 .sorted()
                 .toList();
         if (data.isEmpty()) {
-            return Outcome.refused(ErrorCode.INVALID_REQUEST, "cluster/" + cluster, "A cluster needs a data shard.");
+            return Outcome.refused(
+                    ErrorCode.INVALID_REQUEST, "cluster/" + cluster, "A cluster requires at least one data shard.");
         }
         NavigableMap<Integer, ShardEntry> formed = new TreeMap<>();
         initialShards.forEach(shard -> formed.put(shard.id(), shard));
@@ -60,15 +61,15 @@ public final class BrokerTransitions {
             return Outcome.refused(
                     ErrorCode.STALE_BROKER,
                     "broker/" + broker.id(),
-                    "Broker " + broker.id() + " has come back with another data directory since; this one is not taken"
-                            + " again. Start the broker on an empty directory.");
+                    "Broker " + broker.id()
+                            + " has since registered with a different data directory, so this one is stale. Start the broker with an empty directory.");
         }
         if (before.state() == BrokerEntry.State.REMOVED) {
             return Outcome.refused(
                     ErrorCode.STALE_BROKER,
                     "broker/" + broker.id(),
                     "Broker " + broker.id()
-                            + " was removed from the cluster; its id is not used again. Start with an empty"
+                            + " was removed from the cluster, and its id cannot be reused. Start with an empty"
                             + " directory and a new cluster.broker-id.");
         }
         BrokerEntry renewed = before.renewedBy(broker);
@@ -88,7 +89,10 @@ public final class BrokerTransitions {
             return new Outcome.Unchanged();
         }
         if (before.state() == BrokerEntry.State.REMOVED) {
-            return Outcome.refused(ErrorCode.INVALID_REQUEST, "broker/" + broker, "The broker was removed, for good.");
+            return Outcome.refused(
+                    ErrorCode.INVALID_REQUEST,
+                    "broker/" + broker,
+                    "The broker was permanently removed from the cluster.");
         }
         if (next == BrokerEntry.State.REMOVED
                 && (before.state() != BrokerEntry.State.DRAINING
@@ -97,7 +101,7 @@ public final class BrokerTransitions {
             return Outcome.refused(
                     ErrorCode.INVALID_REQUEST,
                     "broker/" + broker,
-                    "The broker still is to carry replicas. Drain it first, and wait until none is left.");
+                    "The broker is not drained, or replicas are still assigned to it. Drain it first, and wait until it has no replicas.");
         }
         return withBroker(image, before.withState(next));
     }
@@ -113,7 +117,8 @@ public final class BrokerTransitions {
             return Outcome.refused(
                     ErrorCode.INVALID_REQUEST,
                     "shard/" + shard,
-                    "Replicas stand on members of the cluster, one on each: " + replicas + " is asked for.");
+                    "Invalid replica assignment " + replicas
+                            + ": it must list one or more distinct members of the cluster.");
         }
         if (before.replicas().equals(replicas)) {
             return new Outcome.Unchanged();

@@ -228,7 +228,7 @@ public record ClusterImage(
     public Outcome takeProducerIds(int count) {
         if (count < 1 || nextProducerId > Long.MAX_VALUE - count) {
             return Outcome.refused(
-                    ErrorCode.INVALID_REQUEST, "producer-ids", "Cannot take " + count + " producer ids.");
+                    ErrorCode.INVALID_REQUEST, "producer-ids", "Cannot allocate " + count + " producer ids.");
         }
         return new Outcome.Changed(next().nextProducerId(nextProducerId + count).build(), nextProducerId);
     }

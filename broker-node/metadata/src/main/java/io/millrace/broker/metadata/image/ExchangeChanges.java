@@ -33,7 +33,7 @@ public final class ExchangeChanges {
         if (known != null) {
             return known.definition().equals(exchange)
                     ? new Outcome.Unchanged()
-                    : refused(exchange.name(), "An exchange of this name exists.");
+                    : refused(exchange.name(), "An exchange with this name already exists.");
         }
         if (exchange.name().isEmpty()
                 || exchange.name().length() > MAX_NAME
@@ -43,7 +43,8 @@ public final class ExchangeChanges {
         return count(image, set -> set.stored().size()) >= MAX_EXCHANGES
                 ? refused(
                         exchange.name(),
-                        "There are " + MAX_EXCHANGES + " exchanges, which is the maximum. Delete some.")
+                        "The maximum number of exchanges (" + MAX_EXCHANGES
+                                + ") has been reached. Delete unused exchanges.")
                 : changed(image, namespace, image.exchanges(namespace).with(exchange));
     }
 
@@ -75,7 +76,10 @@ public final class ExchangeChanges {
             return refused(source, "The routing key or the arguments of the binding are too long.");
         }
         return count(image, ExchangeSet::bindings) >= MAX_BINDINGS
-                ? refused(source, "There are " + MAX_BINDINGS + " bindings, which is the maximum. Delete some.")
+                ? refused(
+                        source,
+                        "The maximum number of bindings (" + MAX_BINDINGS
+                                + ") has been reached. Delete unused bindings.")
                 : changed(image, namespace, all.with(exchange.with(binding)));
     }
 
@@ -111,7 +115,7 @@ public final class ExchangeChanges {
             return new Outcome.Refused(namespace.unknown());
         }
         return image.formats() < Formats.SECOND
-                ? refused("", "Exchanges need formats " + Formats.SECOND + ".")
+                ? refused("", "Exchanges require the cluster to use formats " + Formats.SECOND + ".")
                 : Outcome.changed(image.withNamespaces(image.namespaces().with(namespace, next)));
     }
 

@@ -34,8 +34,8 @@ public final class Formats {
             throw Fault.of(
                             ErrorCode.UNSUPPORTED_VERSION,
                             "cluster/" + image.clusterId(),
-                            operation + " needs formats " + needed + ", and the cluster writes formats "
-                                    + image.formats() + ". When all brokers run this release, run: millrace cluster"
+                            operation + " needs formats " + needed + ", but the cluster still uses formats "
+                                    + image.formats() + ". After upgrading all brokers, run: millrace cluster"
                                     + " finalize")
                     .asException();
         }

@@ -26,7 +26,7 @@ public final class IdBytes {
     /** @throws IllegalArgumentException where there are not {@link #LENGTH} bytes */
     public static UUID id(ByteString bytes) {
         if (bytes.size() != LENGTH) {
-            throw new IllegalArgumentException("an id has " + LENGTH + " bytes, not " + bytes.size());
+            throw new IllegalArgumentException("an id must have " + LENGTH + " bytes, not " + bytes.size());
         }
         ByteBuffer buffer = bytes.asReadOnlyByteBuffer();
         return new UUID(buffer.getLong(), buffer.getLong());
@@ -37,7 +37,8 @@ public final class IdBytes {
         try {
             return id(bytes);
         } catch (IllegalArgumentException e) {
-            throw Fault.of(ErrorCode.INVALID_REQUEST, "", "An id has 16 bytes.").asException();
+            throw Fault.of(ErrorCode.INVALID_REQUEST, "", "An id must be 16 bytes long.")
+                    .asException();
         }
     }
 }

@@ -13,7 +13,7 @@ public record KeyRange(long low, long high) {
 
     public KeyRange {
         if (low < 0 || high <= low || high > END) {
-            throw new IllegalArgumentException("not a key range: [" + low + ", " + high + ")");
+            throw new IllegalArgumentException("invalid key range: [" + low + ", " + high + ")");
         }
     }
 

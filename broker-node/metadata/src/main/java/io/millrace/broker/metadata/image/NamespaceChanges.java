@@ -22,13 +22,17 @@ public final class NamespaceChanges {
             return new Outcome.Unchanged();
         }
         if (image.formats() < Formats.SECOND) {
-            return refused(ErrorCode.UNSUPPORTED_VERSION, namespace, "Namespaces need formats " + Formats.SECOND + ".");
+            return refused(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    namespace,
+                    "Namespaces require the cluster to use formats " + Formats.SECOND + ".");
         }
         if (image.namespaces().all().size() >= MAX_NAMESPACES) {
             return refused(
                     ErrorCode.INVALID_REQUEST,
                     namespace,
-                    "There are " + MAX_NAMESPACES + " namespaces, which is the maximum. Delete some.");
+                    "The maximum number of namespaces (" + MAX_NAMESPACES
+                            + ") has been reached. Delete unused namespaces.");
         }
         return Outcome.changed(image.withNamespaces(image.namespaces().with(namespace, ExchangeSet.EMPTY)));
     }
@@ -57,7 +61,7 @@ public final class NamespaceChanges {
             return refused(
                     ErrorCode.NAMESPACE_NOT_EMPTY,
                     namespace,
-                    "The namespace has " + users + " user(s). Delete them, or move them to another one.");
+                    "The namespace has " + users + " user(s). Delete them, or move them to another namespace.");
         }
         return Outcome.changed(image.withAccess(image.access().withoutRules(namespace))
                 .withNamespaces(image.namespaces().without(namespace)));

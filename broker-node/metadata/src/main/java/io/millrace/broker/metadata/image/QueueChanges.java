@@ -17,14 +17,19 @@ public final class QueueChanges {
     public static Outcome put(ClusterImage image, UUID topicId, QueueEntry wanted) {
         Topic topic = image.topic(topicId);
         if (topic == null || topic.state() != Topic.State.LIVE) {
-            return refused(ErrorCode.UNKNOWN_TOPIC, wanted.name(), "The topic of the queue is gone, or not there yet.");
+            return refused(
+                    ErrorCode.UNKNOWN_TOPIC,
+                    wanted.name(),
+                    "The queue's topic was deleted, or is still being created.");
         }
         QueueEntry known = topic.queues().get(wanted.name());
         QueueEntry.State before = known == null ? null : known.state();
         if (topic.isGrowing() && wanted.state() != before) {
             // The shards of the new partitions attach the queues that the topic has now.
             return refused(
-                    ErrorCode.QUEUE_NOT_READY, wanted.name(), "The topic is getting more partitions. Try again.");
+                    ErrorCode.QUEUE_NOT_READY,
+                    wanted.name(),
+                    "Partitions of the topic are still being created. Try again.");
         }
         if (known != null && known.id().equals(wanted.id())) {
             if (wanted.state().compareTo(known.state()) < 0) {
@@ -33,10 +38,10 @@ public final class QueueChanges {
             return known.equals(wanted) ? new Outcome.Unchanged() : with(image, topic, wanted);
         }
         if (wanted.state() != QueueEntry.State.CREATING) {
-            return refused(ErrorCode.UNKNOWN_QUEUE, wanted.name(), "There is no such queue any more.");
+            return refused(ErrorCode.UNKNOWN_QUEUE, wanted.name(), "The queue no longer exists.");
         }
         return image.queueTopic(topic.namespace().qualify(wanted.name())) != null
-                ? refused(ErrorCode.QUEUE_ALREADY_EXISTS, wanted.name(), "A queue of this name exists.")
+                ? refused(ErrorCode.QUEUE_ALREADY_EXISTS, wanted.name(), "A queue with this name already exists.")
                 : with(image, topic, wanted);
     }
 
@@ -49,14 +54,13 @@ public final class QueueChanges {
         if (known != null) {
             return known.id().equals(topic.id())
                     ? new Outcome.Unchanged() // a retry
-                    : refused(ErrorCode.QUEUE_ALREADY_EXISTS, queue.name(), "A queue of this name exists.");
+                    : refused(ErrorCode.QUEUE_ALREADY_EXISTS, queue.name(), "A queue with this name already exists.");
         }
         if (image.formats() < Formats.SECOND || topic.partitions() != 1 || queue.state() != QueueEntry.State.LIVE) {
             return refused(
                     ErrorCode.INVALID_REQUEST,
                     queue.name(),
-                    "Only a queue that is LIVE, on a topic with one partition, is created by one command, and only with"
-                            + " formats 2.");
+                    "Creating a queue together with its topic requires formats 2, queue state LIVE and exactly one partition.");
         }
         return TopicChanges.create(image, topic, created -> created.declared(queue));
     }
@@ -70,7 +74,9 @@ public final class QueueChanges {
         }
         if (topic.queues().size() != 1 || topic.partitions().size() != 1 || topic.state() != Topic.State.LIVE) {
             return refused(
-                    ErrorCode.INVALID_REQUEST, known.name(), "The topic has other queues or partitions, and is kept.");
+                    ErrorCode.INVALID_REQUEST,
+                    known.name(),
+                    "Cannot delete the topic with the queue: it has other queues, or more than one partition.");
         }
         return Outcome.changed(ExchangeChanges.withoutQueue(
                 image.withTopic(topic.dropped()), topic.namespace().qualify(known.name())));

@@ -38,10 +38,10 @@ public record QueueLimits(long ttlMillis, long maxMessages, long maxBytes, boole
     /** Returns why the limits are invalid, as a sentence; null: they are valid. */
     public @Nullable String problem() {
         if (ttlMillis < 0 || ttlMillis > LONGEST_MILLIS) {
-            return "ttl_millis is from 0, which is for ever, to 3,650 days.";
+            return "ttl_millis must be between 0 (no expiry) and 3,650 days.";
         }
         return maxMessages < 0 || maxBytes < 0
-                ? "max_messages and max_bytes are at least 0, which is: as many as come."
+                ? "max_messages and max_bytes must not be negative; 0 means unlimited."
                 : null;
     }
 }

@@ -62,7 +62,7 @@ public final class TopicChanges {
             return Outcome.refused(
                     ErrorCode.INVALID_TOPIC_NAME,
                     Topic.resource(wanted.name()),
-                    "A name that begins with '__' needs formats 3. When all brokers run this release, run: millrace"
+                    "A name that starts with '__' needs formats 3. After upgrading all brokers, run: millrace"
                             + " cluster finalize");
         }
         if (!image.namespaces().contains(wanted.namespace())) {
@@ -75,23 +75,24 @@ public final class TopicChanges {
                     ? Outcome.refused(
                             ErrorCode.TOPIC_NOT_READY,
                             resource,
-                            "A topic of this name is being deleted; try again in a moment.")
-                    : Outcome.refused(ErrorCode.TOPIC_ALREADY_EXISTS, resource, "A topic of this name exists.");
+                            "A topic with this name is being deleted. Try again in a moment.")
+                    : Outcome.refused(
+                            ErrorCode.TOPIC_ALREADY_EXISTS, resource, "A topic with this name already exists.");
         }
         if (wanted.partitions() < 1) {
-            return Outcome.refused(ErrorCode.INVALID_REQUEST, resource, "A topic has at least one partition.");
+            return Outcome.refused(ErrorCode.INVALID_REQUEST, resource, "A topic must have at least one partition.");
         }
         if (wanted.replication() < 1 || wanted.replication() > image.replication()) {
             return Outcome.refused(
                     ErrorCode.REPLICATION_UNSUPPORTED,
                     resource,
-                    "Replication " + wanted.replication() + " is asked for; the shards of this cluster have "
+                    "Invalid replication factor " + wanted.replication() + ": the shards of this cluster have "
                             + image.replication() + " replica(s).");
         }
         UUID besideId = wanted.beside();
         Topic beside = besideId == null ? null : image.topics().get(besideId);
         if (besideId != null && beside == null) {
-            return Outcome.refused(ErrorCode.UNKNOWN_TOPIC, resource, "The topic that it is to lie beside is gone.");
+            return Outcome.refused(ErrorCode.UNKNOWN_TOPIC, resource, "The topic to colocate with no longer exists.");
         }
         Topic topic = new Topic(
                 wanted.id(),
@@ -282,21 +283,20 @@ public final class TopicChanges {
             return "The topic is being created. Try again in a moment.";
         }
         if (count <= before) {
-            return "The topic has " + before + " partitions, and partitions can only be added: " + count
-                    + " is not more.";
+            return "The topic has " + before
+                    + " partitions, and partitions can only be added. The new count must be higher, but is " + count
+                    + ".";
         }
         if (topic.placement() == Placement.RANGES && formats < Formats.THIRD) {
-            return "Adding partitions to a topic with placement RANGES needs formats 3. When all brokers run this"
-                    + " release, run: millrace cluster finalize";
+            return "Adding partitions to a topic with placement RANGES needs formats 3. After upgrading all brokers, run: millrace cluster finalize";
         }
         for (QueueEntry queue : topic.queues().values()) {
             if (queue.state() != QueueEntry.State.LIVE) {
                 return "Queue " + queue.name() + " is being created or deleted. Try again in a moment.";
             }
             if (queue.settings().keyed()) {
-                return "Queue " + queue.name() + " delivers the messages of a key in their order: with more partitions,"
-                        + " later messages of a key would not wait for earlier ones. Only topics whose queues are"
-                        + " unordered can get more partitions.";
+                return "Queue " + queue.name()
+                        + " delivers the messages of each key in order, and adding partitions would break that order. Partitions can be added only if all queues of the topic are unordered.";
             }
         }
         return null;

@@ -151,7 +151,7 @@ final class AccessCodec {
             throw unknown("mechanism");
         }
         if (row.getRounds() < ScramVerifier.MIN_ROUNDS || row.getRounds() > ScramVerifier.MAX_ROUNDS) {
-            throw new IllegalArgumentException("a verifier has " + row.getRounds() + " rounds");
+            throw new IllegalArgumentException("invalid iteration count of a SCRAM verifier: " + row.getRounds());
         }
         return new ScramVerifier(
                 ScramVerifier.Mechanism.valueOf(row.getMechanism().name()),

@@ -57,7 +57,7 @@ public record AccessEntries(MetadataShard metadata) {
     }
 
     private ClusterImage change(MetadataEntry.Builder entry) {
-        Formats.require(Formats.SECOND, metadata.image(), "Managing users, tokens and rules");
+        Formats.require(Formats.SECOND, metadata.image(), "Managing users, tokens and ACL rules");
         return metadata.change(entry);
     }
 }

@@ -92,7 +92,7 @@ final class CommandQueue {
                     .completeExceptionally(Fault.of(
                                     ErrorCode.OVERLOADED,
                                     "shard/0",
-                                    MAX_WAITING + " changes of the metadata wait already. Try again.")
+                                    "The queue of metadata changes is full (" + MAX_WAITING + " changes). Try again.")
                             .asException());
         }
         return added.change();

@@ -30,13 +30,13 @@ final class EntryCheck {
             return "format " + entry.getFormat() + " is unknown";
         }
         if (entry.getCommandCase() == MetadataEntry.CommandCase.COMMAND_NOT_SET) {
-            return "it has no command that this broker knows";
+            return "it has no command that this broker supports";
         }
         if (entry.getCommandCase() == MetadataEntry.CommandCase.LIST && !isList(entry.getList())) {
-            return "its list is empty, or contains something else than commands";
+            return "its command list is empty or malformed";
         }
         String unknown = parsed.unknown();
-        return unknown == null ? null : unknown + " has a field that this broker does not know";
+        return unknown == null ? null : unknown + " has an unknown field";
     }
 
     private static boolean isList(CommandList list) {
@@ -49,15 +49,15 @@ final class EntryCheck {
     /** Returns why the leader does not propose an entry that could be applied; null: it proposes the entry. */
     static @Nullable String excess(MetadataEntry entry) {
         if (entry.getSerializedSize() > MAX_BYTES) {
-            return "it has " + entry.getSerializedSize() + " bytes, and " + MAX_BYTES + " are allowed";
+            return "its size of " + entry.getSerializedSize() + " bytes exceeds the maximum of " + MAX_BYTES;
         }
         int partitions = entry.getCreateTopic().getPartitions();
         if (partitions > MAX_PARTITIONS) {
-            return "a topic has at most " + MAX_PARTITIONS + " partitions, not " + partitions;
+            return "a topic can have at most " + MAX_PARTITIONS + " partitions, not " + partitions;
         }
         int formats = entry.getRaiseFormats().getFormats();
         return formats > Formats.NEWEST
-                ? "the leader knows formats up to " + Formats.NEWEST + ", not " + formats
+                ? "the leader supports formats up to " + Formats.NEWEST + ", not " + formats
                 : null;
     }
 }

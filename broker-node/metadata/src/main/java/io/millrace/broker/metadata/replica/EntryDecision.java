@@ -49,14 +49,14 @@ final class EntryDecision {
         try {
             parsed = UnknownFields.parse(MetadataEntry.parser(), body);
         } catch (InvalidProtocolBufferException e) {
-            return new Decided(List.of(new Outcome.Refused(invalid("it is no message of this kind"))), image, 0);
+            return new Decided(List.of(new Outcome.Refused(invalid("it cannot be parsed"))), image, 0);
         }
         MetadataEntry entry = parsed.message();
         String misunderstood = EntryCheck.misunderstood(parsed);
         if (misunderstood != null && image.formats() > Formats.NEWEST) {
             throw new IllegalStateException("metadata: an entry needs formats " + image.formats()
-                    + ", and this broker knows them up to " + Formats.NEWEST + " (" + misunderstood
-                    + "); update the broker");
+                    + ", but this broker supports formats up to " + Formats.NEWEST + " (" + misunderstood
+                    + "); upgrade the broker");
         }
         ClusterImage next = image;
         List<Outcome> outcomes = new ArrayList<>();
@@ -125,8 +125,7 @@ final class EntryDecision {
     }
 
     private static Fault invalid(String why) {
-        return Fault.of(
-                ErrorCode.INVALID_REQUEST, "shard/0", "The metadata is not changed by an invalid entry: " + why + ".");
+        return Fault.of(ErrorCode.INVALID_REQUEST, "shard/0", "Rejected an invalid metadata entry: " + why + ".");
     }
 
     private static Outcome change(ClusterImage image, MetadataEntry entry) {
@@ -246,7 +245,7 @@ final class EntryDecision {
                         image,
                         IdBytes.id(entry.getDropQueue().getTopicId()),
                         IdBytes.id(entry.getDropQueue().getQueueId()));
-            case LIST -> throw new IllegalArgumentException("a list is no command");
+            case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("it has no command");
         };
     }

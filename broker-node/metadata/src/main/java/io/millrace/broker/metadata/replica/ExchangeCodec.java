@@ -74,7 +74,7 @@ final class ExchangeCodec {
         Kind kind = switch (row.getTarget()) {
             case TO_QUEUE -> Kind.QUEUE;
             case TO_EXCHANGE -> Kind.EXCHANGE;
-            case UNRECOGNIZED -> throw new IllegalArgumentException("unknown kind of a binding's target");
+            case UNRECOGNIZED -> throw new IllegalArgumentException("unknown binding target type");
         };
         return new BindingEntry(new Target(kind, row.getDestination()), row.getKey(), row.getArguments());
     }

@@ -120,7 +120,8 @@ public final class ImageParts {
         TreeMap<Integer, ShardEntry> shards = new TreeMap<>();
         long since = parts.get(0).getChangesSince();
         if (since != 0 && since != last.version()) {
-            throw new IllegalStateException("changes since version " + since + " came after version " + last.version());
+            throw new IllegalStateException("received metadata changes since version " + since
+                    + ", but the last received version is " + last.version());
         }
         ClusterImage before = since == 0 ? ClusterImage.EMPTY : last;
         TopicSet topics = since == 0 ? TopicSet.EMPTY : lastTopics;

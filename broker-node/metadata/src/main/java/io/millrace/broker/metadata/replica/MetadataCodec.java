@@ -127,7 +127,7 @@ public final class MetadataCodec {
             case BROKER_ACTIVE -> BrokerEntry.State.ACTIVE;
             case BROKER_DRAINING -> BrokerEntry.State.DRAINING;
             case BROKER_REMOVED -> BrokerEntry.State.REMOVED;
-            case UNRECOGNIZED -> throw new IllegalArgumentException("unknown state of a broker: " + state);
+            case UNRECOGNIZED -> throw new IllegalArgumentException("unknown broker state: " + state);
         };
     }
 
@@ -143,7 +143,7 @@ public final class MetadataCodec {
         ShardEntry.Kind kind = switch (row.getKind()) {
             case METADATA -> ShardEntry.Kind.METADATA;
             case DATA -> ShardEntry.Kind.DATA;
-            default -> throw new IllegalArgumentException("unknown kind of shard " + row.getKindValue());
+            default -> throw new IllegalArgumentException("unknown shard type " + row.getKindValue());
         };
         return new ShardEntry(row.getId(), kind, row.getReplicasList());
     }
@@ -273,7 +273,7 @@ public final class MetadataCodec {
             case CREATING -> Topic.State.CREATING;
             case LIVE -> Topic.State.LIVE;
             case DELETING -> Topic.State.DELETING;
-            default -> throw new IllegalArgumentException("unknown state of a topic: " + state);
+            default -> throw new IllegalArgumentException("unknown topic state: " + state);
         };
     }
 

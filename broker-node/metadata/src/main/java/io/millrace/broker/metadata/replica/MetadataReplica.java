@@ -219,12 +219,12 @@ public final class MetadataReplica implements AutoCloseable {
 
     private static FaultException notLeading(Leadership leadership) {
         return leadership.leaderBroker() < 0
-                ? Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/0", "The metadata shard has no ready leader here yet.")
+                ? Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/0", "No leader is available for the metadata shard yet.")
                         .asException()
                 : Fault.of(
                                 ErrorCode.NOT_LEADER,
                                 "shard/0",
-                                "Broker " + leadership.leaderBroker() + " leads the metadata shard.")
+                                "Broker " + leadership.leaderBroker() + " is the leader of the metadata shard.")
                         .asException();
     }
 
@@ -237,7 +237,7 @@ public final class MetadataReplica implements AutoCloseable {
                     Fault.unknown(
                             ErrorCode.UNKNOWN_OUTCOME,
                             "shard/0",
-                            "The metadata change was not confirmed in time; it may still happen."),
+                            "Timed out waiting for the metadata change to be committed; it may still be applied."),
                     e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof FaultException fault) {
@@ -249,7 +249,8 @@ public final class MetadataReplica implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new FaultException(
-                    Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "shard/0", "The wait for a metadata change was cut off."),
+                    Fault.unknown(
+                            ErrorCode.UNKNOWN_OUTCOME, "shard/0", "Interrupted while waiting for a metadata change."),
                     e);
         }
     }

@@ -43,7 +43,8 @@ public final class MetadataRows {
             }
             ClusterRow row = ClusterRow.parseFrom(cluster);
             if (row.getFormat() != 1) {
-                throw new IllegalStateException("metadata: format " + row.getFormat() + " is newer than this broker");
+                throw new IllegalStateException(
+                        "metadata: format " + row.getFormat() + " is newer than this broker supports");
             }
             SortedMap<Integer, BrokerEntry> brokers = new TreeMap<>();
             for (byte[] value : values(rows, 'b')) {

@@ -151,13 +151,14 @@ public final class MetadataShard {
                 throw Fault.unknown(
                                 ErrorCode.UNKNOWN_OUTCOME,
                                 "shard/0",
-                                "The metadata was changed, but this broker does not see it yet.")
+                                "The metadata change was committed, but has not reached this broker yet.")
                         .asException();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new FaultException(
-                    Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "shard/0", "The wait for a metadata change was cut off."),
+                    Fault.unknown(
+                            ErrorCode.UNKNOWN_OUTCOME, "shard/0", "Interrupted while waiting for a metadata change."),
                     e);
         }
         return change;

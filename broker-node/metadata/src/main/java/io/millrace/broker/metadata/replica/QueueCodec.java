@@ -53,7 +53,7 @@ final class QueueCodec {
                     case QUEUE_CREATING -> QueueEntry.State.CREATING;
                     case QUEUE_LIVE -> QueueEntry.State.LIVE;
                     case QUEUE_DELETING -> QueueEntry.State.DELETING;
-                    default -> throw new IllegalArgumentException("unknown state of a queue: " + row.getStateValue());
+                    default -> throw new IllegalArgumentException("unknown queue state: " + row.getStateValue());
                 },
                 row.getAtStart(),
                 new QueueEntry.Settings(

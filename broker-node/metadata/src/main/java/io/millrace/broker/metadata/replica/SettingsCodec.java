@@ -24,8 +24,7 @@ final class SettingsCodec {
         try {
             TopicRow row = TopicRow.parseFrom(bytes);
             if (row.toBuilder().clearConfig().clearForeignConfig().build().getSerializedSize() > 0) {
-                throw new IllegalArgumentException(
-                        "the settings of a topic have a field that this broker does not know");
+                throw new IllegalArgumentException("the settings of a topic have an unknown field");
             }
             return new Settings(row.getConfigMap(), row.getForeignConfigMap());
         } catch (InvalidProtocolBufferException e) {

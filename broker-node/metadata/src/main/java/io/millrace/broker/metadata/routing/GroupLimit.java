@@ -65,7 +65,7 @@ public final class GroupLimit {
                 throw Fault.of(
                                 ErrorCode.INVALID_REQUEST,
                                 GroupName.resource(QualifiedName.ofKey(name)),
-                                "The group is not created: the cluster has as many groups as limits.groups allows ("
+                                "Cannot create the group: the cluster has reached limits.groups ("
                                         + most
                                         + "). Delete groups that are no longer used, or raise the limit on all brokers.",
                                 new Fault.LimitHit("limits.groups", most, most))

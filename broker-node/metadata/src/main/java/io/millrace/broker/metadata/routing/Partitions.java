@@ -45,7 +45,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
                 throw Fault.of(
                                 ErrorCode.TOPIC_NOT_READY,
                                 resource(),
-                                "The partition is not there yet: its topic is being created or deleted. Try again.")
+                                "The partition is not available: its topic is being created or deleted. Try again.")
                         .asException();
             }
             return status;
@@ -67,7 +67,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
             throw Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             resource,
-                            "This broker may not have the newest metadata. Try again.")
+                            "This broker's metadata may be out of date. Try again.")
                     .asException();
         }
         return images.get();
@@ -169,7 +169,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
             throw Fault.of(
                             ErrorCode.UNKNOWN_PARTITION,
                             Topic.resource(topic.name(), number),
-                            "The topic has the partitions 0 to "
+                            "There is no such partition. The topic has partitions 0 to "
                                     + (topic.partitions().size() - 1) + ".")
                     .asException();
         }
@@ -215,7 +215,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
             throw Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             "shard/" + id,
-                            "The shard is not open on this broker; /readyz says why.")
+                            "The shard is not open on this broker; see /readyz for the reason.")
                     .asException();
         }
         return shard;

@@ -120,12 +120,12 @@ public interface Routes {
                     return Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             resource,
-                            "Shard " + shard + " has no leader that this broker knows of. Try again.");
+                            "Shard " + shard + " has no known leader. Try again.");
                 }
                 return Fault.of(
                         ErrorCode.NOT_LEADER,
                         resource,
-                        "Broker " + leader + " leads shard " + shard + ".",
+                        "Broker " + leader + " is the leader of shard " + shard + ".",
                         new Fault.Leader(client.host(), client.port()));
             }
 

@@ -25,12 +25,13 @@ public final class Waiting {
                     Fault.unknown(
                             ErrorCode.DEADLINE_EXCEEDED,
                             resource,
-                            "The answer did not come in time; the change may have been made."),
+                            "Timed out waiting for the response; the change may have been applied."),
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new FaultException(
-                    Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, "The wait for an answer was cut off."), e);
+                    Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, "Interrupted while waiting for the response."),
+                    e);
         }
     }
 
@@ -41,6 +42,6 @@ public final class Waiting {
                 : failure;
         return cause instanceof FaultException exception
                 ? exception.fault()
-                : Fault.unknown(ErrorCode.INTERNAL, resource, "Unexpected: " + cause);
+                : Fault.unknown(ErrorCode.INTERNAL, resource, "Unexpected error: " + cause);
     }
 }

@@ -55,11 +55,14 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
 
     private void put(Namespace namespace) {
         if (metadata.image().namespaces().contains(namespace)) {
-            throw Fault.of(ErrorCode.NAMESPACE_ALREADY_EXISTS, namespace.resource(), "A namespace of this name exists.")
+            throw Fault.of(
+                            ErrorCode.NAMESPACE_ALREADY_EXISTS,
+                            namespace.resource(),
+                            "A namespace with this name already exists.")
                     .asException();
         }
         metadata.namespaces().put(namespace);
-        LOG.info("Namespace {} is created", namespace);
+        LOG.info("Created namespace {}", namespace);
     }
 
     /** Returns the namespaces that the caller may use, sorted by name. */
@@ -108,6 +111,6 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
                     .asException();
         }
         metadata.namespaces().remove(namespace);
-        LOG.info("Namespace {} is deleted", namespace);
+        LOG.info("Deleted namespace {}", namespace);
     }
 }

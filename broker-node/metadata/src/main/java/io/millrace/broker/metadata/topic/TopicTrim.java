@@ -67,14 +67,18 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
     private void check(int number, long start, @Nullable Bounds held) {
         String resource = Topic.resource(topic.name(), number);
         if (start < 0) {
-            throw Fault.of(ErrorCode.INVALID_REQUEST, resource, "An offset is 0 or more, not " + start + ".")
+            throw Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            resource,
+                            "The offset must not be negative, but is " + start + ".")
                     .asException();
         }
         if (held != null && start > held.logEnd()) {
             throw Fault.of(
                             ErrorCode.OFFSET_OUT_OF_RANGE,
                             resource,
-                            "The partition ends at " + held.logEnd() + ": it cannot begin at " + start + ".",
+                            "Cannot delete records before offset " + start + ": the partition's log end offset is "
+                                    + held.logEnd() + ".",
                             new Fault.OffsetRange(held.logStart(), held.logEnd(), held.logEnd(), held.logEnd()))
                     .asException();
         }
@@ -87,7 +91,7 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
             var trimmed = commands.execute(Partitions.shardOf(topic, number), trim, topic.resource(), deadlineNanos);
             if (trimmed.logStart() >= start) {
                 LOG.info(
-                        "Partition {} of topic {} begins at {} now, on request",
+                        "Deleted the records of partition {} of topic {} before offset {}, as requested",
                         number,
                         topic.qualifiedName(),
                         trimmed.logStart());

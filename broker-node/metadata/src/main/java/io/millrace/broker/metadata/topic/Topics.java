@@ -251,8 +251,8 @@ public record Topics(
             return Fault.of(
                     ErrorCode.INVALID_REQUEST,
                     resource,
-                    count + " partitions are asked for; a topic has 1 to " + limits.maxPartitions()
-                            + " (limits.max-partitions-per-topic).",
+                    "Invalid partition count " + count + ": a topic must have 1 to " + limits.maxPartitions()
+                            + " partitions (limits.max-partitions-per-topic).",
                     new Fault.LimitHit("limits.max-partitions-per-topic", limits.maxPartitions(), count));
         }
         long all = existing + more;
@@ -261,8 +261,8 @@ public record Topics(
                 : Fault.of(
                         ErrorCode.INVALID_REQUEST,
                         resource,
-                        "No partition is created: with " + more + " more, the cluster would have " + all
-                                + ", and limits.partitions allows " + limits.allPartitions()
+                        "Cannot create " + more + " partition(s): the cluster would have " + all
+                                + ", but limits.partitions allows " + limits.allPartitions()
                                 + ". Delete topics that are no longer used, or raise the limit on all brokers.",
                         new Fault.LimitHit("limits.partitions", limits.allPartitions(), all));
     }
@@ -405,7 +405,7 @@ public record Topics(
         Map<String, String> set = checkedConfig(topic.resource(), wanted.set());
         TopicConfig.requireKeys(topic.resource(), wanted.reset());
         if (wanted.hasForeign()) {
-            Formats.require(Formats.SECOND, metadata.image(), "A change of Kafka's own settings");
+            Formats.require(Formats.SECOND, metadata.image(), "Changing Kafka-specific topic settings");
         }
         return new Alteration(
                 topic, new TopicChanges.Settings(set, wanted.reset(), wanted.foreign(), wanted.foreignReset()));

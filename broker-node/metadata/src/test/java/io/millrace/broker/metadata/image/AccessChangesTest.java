@@ -109,7 +109,7 @@ final class AccessChangesTest {
         User demoted = withPassword(user("ann", false), 1);
         ClusterImage image = changed(AccessChanges.putUser(two, demoted, ANN));
         Outcome outcome = AccessChanges.putUser(image, withPassword(ANN, 2), ANN);
-        assertThat(((Outcome.Refused) outcome).fault().message()).contains("another change came first");
+        assertThat(((Outcome.Refused) outcome).fault().message()).contains("because of a concurrent change");
         assertThat(AccessChanges.putUser(image, demoted, ANN)).as("a retry").isInstanceOf(Outcome.Unchanged.class);
     }
 

@@ -187,7 +187,7 @@ final class EntryDecisionTest {
         byte[] unknown = MetadataEntry.newBuilder().setFormat(1).build().toByteArray();
         assertThatIllegalStateException()
                 .isThrownBy(() -> EntryDecision.decide(newer, unknown))
-                .withMessageContaining("update the broker");
+                .withMessageContaining("upgrade the broker");
     }
 
     @Test
