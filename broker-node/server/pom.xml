@@ -25,6 +25,12 @@
       <groupId>org.slf4j</groupId>
       <artifactId>jul-to-slf4j</artifactId>
     </dependency>
+    <!-- Its client manages the users of secured brokers. -->
+    <dependency>
+      <groupId>io.millrace</groupId>
+      <artifactId>millrace-client-sdk</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>io.millrace</groupId>
       <artifactId>millrace-test-support</artifactId>

@@ -36,7 +36,7 @@ class InterceptorTest {
     record Order(String item) {}
 
     @Test
-    @SuppressWarnings("MustBeClosedChecker") // the interceptor closes it
+    @SuppressWarnings({"try", "MustBeClosedChecker"}) // the interceptor closes it
     void carriesTheTraceOfOpenTelemetryFromSendToHandler() {
         broker.topic("orders", 1, Placement.RANGES);
         TextMapPropagator w3c = W3CTraceContextPropagator.getInstance();
@@ -51,7 +51,6 @@ class InterceptorTest {
             Span caller = Span.wrap(
                     SpanContext.create(TRACE, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault()));
             try (Scope scope = caller.makeCurrent()) {
-                assertThat(scope).isNotNull();
                 orders.send("k", new Order("tea")).join();
             }
             orders.send("k", new Order("milk")).join();

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A worker against brokers in memory. Broker 1 leads partition 0, the only one. */
 @Timeout(60)
+@SuppressWarnings("try")
 class QueueWorkerTest {
     private static final int MEGABYTE = 1 << 20;
 
@@ -74,7 +75,6 @@ class QueueWorkerTest {
             assertThat(first.queue.next(WorkRequest::hasCredit).getCredit().getBytes())
                     .isPositive();
             end.countDown();
-            assertThat(worker).isNotNull();
         }
     }
 
@@ -84,7 +84,6 @@ class QueueWorkerTest {
             moveWhileAMessageIsHandled();
             end.countDown();
             assertThat(settled()).isEqualTo(SettleAs.ACK);
-            assertThat(worker).isNotNull();
         }
     }
 
@@ -93,7 +92,6 @@ class QueueWorkerTest {
         try (QueueWorker worker = worker(1)) {
             moveWhileAMessageIsHandled();
             assertThat(settled()).isEqualTo(SettleAs.RELEASE);
-            assertThat(worker).isNotNull();
         }
     }
 
@@ -115,7 +113,6 @@ class QueueWorkerTest {
             first.queue.deliver(20, 23, 1);
             assertThat(done()).containsExactly("20-23");
             assertThat(done()).as("which one it was").containsExactly("20-21", "21-22", "22-23");
-            assertThat(worker).isNotNull();
         }
     }
 
@@ -131,7 +128,6 @@ class QueueWorkerTest {
         try (QueueWorker worker = worker(1)) {
             assertThat(second.queue.next(WorkRequest::hasCredit).getCredit().getMessages())
                     .isPositive();
-            assertThat(worker).isNotNull();
         }
     }
 }

@@ -57,6 +57,7 @@ class DelayedMessagesIT {
     private final AtomicInteger again = new AtomicInteger();
 
     @Test
+    @SuppressWarnings("try")
     void eachComesWhenItIsDueAndNoneTakesMemoryUntilThen(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("reminders", 3);
         String queue = millrace.name("reminders");
@@ -84,7 +85,6 @@ class DelayedMessagesIT {
                 await().atMost(PATIENCE).until(() -> done.get() >= due);
                 await().atMost(PATIENCE).until(() -> returned(client, queue) + done.get() == MESSAGES);
             }
-            assertThat(worker).isNotNull();
             assertThat(done).hasValue(MESSAGES);
             assertThat(early).as("before they were due").hasValue(0);
             assertThat(again).as("twice, though no worker was gone").hasValue(0);

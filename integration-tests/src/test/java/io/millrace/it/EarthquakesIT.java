@@ -82,6 +82,7 @@ class EarthquakesIT {
     private final AtomicBoolean isRepaired = new AtomicBoolean();
 
     @Test
+    @SuppressWarnings("try")
     void eachIsHandledAsItShouldBe(@TempDir Path directory) throws Exception {
         read();
         try (ForkedBroker broker = ForkedBroker.in(directory).start();
@@ -122,7 +123,6 @@ class EarthquakesIT {
                 assertThat(handled)
                         .hasSize((int) ofLastHour)
                         .allMatch(one -> one.quake().millis() >= hourBefore && one.attempt() > 1);
-                assertThat(worker).isNotNull();
                 System.out.printf(
                         "queue: %,d earthquakes, the strongest first but for %d; %d tried again after growing pauses, %d dead after %d failures and done when redriven; the last hour, %d of them, done once more%n",
                         quakes.size(), overtaken, slow, hopeless, MAX_FAILURES, ofLastHour);

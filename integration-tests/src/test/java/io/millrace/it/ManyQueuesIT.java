@@ -100,13 +100,13 @@ class ManyQueuesIT {
         return "topic-" + queue / OF_A_TOPIC;
     }
 
+    @SuppressWarnings("try")
     private static void workOn(MillraceClient client, int queue) throws InterruptedException {
         CountDownLatch done = new CountDownLatch(1);
         try (Producer producer = client.newProducer();
                 QueueWorker worker = client.work("queue-" + queue).handle(message -> done.countDown())) {
             producer.send(ProducerRecord.of(topic(queue), new byte[10])).join();
             assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
-            assertThat(worker).isNotNull();
         }
     }
 

@@ -40,6 +40,7 @@ class QueueOrdersIT {
     private final AtomicIntegerArray done = new AtomicIntegerArray(2 * JOBS);
 
     @Test
+    @SuppressWarnings("try")
     void rewindsAndPurgesOutliveTheirLeaders(@TempDir Path directory) throws Exception {
         try (ForkedCluster cluster = ForkedCluster.start(directory, 3);
                 MillraceClient client = Millrace.connect(cluster.bootstrap())) {
@@ -68,7 +69,6 @@ class QueueOrdersIT {
                 client.queues().alter("q", settings);
                 awaitEach(JOBS + 200, JOBS + 300, 1);
                 assertThat(sum(JOBS, JOBS + 200)).as("what was purged").isZero();
-                assertThat(worker).isNotNull();
             }
         }
     }

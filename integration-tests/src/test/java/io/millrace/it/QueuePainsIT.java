@@ -47,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @FullStage
 @Timeout(1_800)
+@SuppressWarnings("try")
 class QueuePainsIT {
     private static final int MESSAGES = Integer.getInteger("millrace.messages", 4_000);
     private static final int KEYS = Integer.getInteger("millrace.keys", 400);
@@ -180,9 +181,7 @@ class QueuePainsIT {
                 QueueWatch.await(client, "keys", PATIENCE, () -> pending("keys") == ofOneKey);
                 release.countDown();
                 QueueWatch.awaitDone(client, "keys", PATIENCE);
-                assertThat(crashing).isNotNull();
             }
-            assertThat(many).isNotNull();
         }
         assertThat(ledger.wrong()).isEmpty();
         System.out.printf(
@@ -228,7 +227,6 @@ class QueuePainsIT {
                 }
             }
             QueueWatch.awaitDone(client, "poison", PATIENCE);
-            assertThat(worker).isNotNull();
         }
         List<BrowsedMessage> dead = client.queues().dead("poison", 2 * MESSAGES);
         assertThat(dead.stream().map(each -> number(each.message())).toList())
@@ -262,7 +260,6 @@ class QueuePainsIT {
             cluster.kill(cluster.leader("scattered", 0));
             isMoved.set(true);
             QueueWatch.awaitDone(client, "scattered", PATIENCE);
-            assertThat(worker).isNotNull();
         }
         assertThat(again.equals(open))
                 .as("all that were not acked, and no other")

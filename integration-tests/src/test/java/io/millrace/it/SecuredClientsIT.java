@@ -17,8 +17,8 @@ import io.millrace.client.QueueSettings;
 import io.millrace.client.Subscription;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.CliTool;
-import io.millrace.it.cluster.SecuredBroker;
-import io.millrace.it.cluster.SecuredBroker.Login;
+import io.millrace.it.cluster.SecuredForkedBroker;
+import io.millrace.it.cluster.SecuredForkedBroker.Login;
 import io.millrace.it.load.Program;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
@@ -80,13 +80,13 @@ final class SecuredClientsIT {
     @TempDir
     static Path directory;
 
-    private static SecuredBroker broker;
+    private static SecuredForkedBroker broker;
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
     @BeforeAll
     static void start() throws Exception {
-        broker = new SecuredBroker(directory);
+        broker = new SecuredForkedBroker(directory);
     }
 
     @AfterAll

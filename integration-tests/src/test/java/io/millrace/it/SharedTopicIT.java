@@ -96,6 +96,7 @@ class SharedTopicIT {
     }
 
     /** Of two messages that follow each other, one is done, and the other one waits for an hour. */
+    @SuppressWarnings("try")
     private static void giveBackHalf(MillraceClient client, String queue) {
         client.queues().create(queue, "orders", true, QueueSettings.DEFAULT);
         try (QueueWorker worker = client.work(queue).concurrency(16).handle(message -> {
@@ -110,7 +111,6 @@ class SharedTopicIT {
                     () -> sum(client, queue, QueueDescription.Partition::acked)
                                     + sum(client, queue, QueueDescription.Partition::returned)
                             == MESSAGES);
-            assertThat(worker).isNotNull();
         }
     }
 

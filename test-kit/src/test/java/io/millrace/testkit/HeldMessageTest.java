@@ -34,6 +34,7 @@ class HeldMessageTest {
     }
 
     @Test
+    @SuppressWarnings("try")
     void oneDeadMessageKeepsNoOther(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("jobs", 1);
         client.admin()
@@ -56,7 +57,6 @@ class HeldMessageTest {
             await().atMost(Duration.ofSeconds(60))
                     .until(() ->
                             client.queues().describe(queue).partitions().get(0).acked() == MESSAGES - 1);
-            assertThat(worker).isNotNull();
         }
         assertThat(partition(client, topic).bytes()).isGreaterThan(MESSAGES * 90L);
 

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** What people order of a work queue, with a real broker: pause, park, rewind, purge, and messages that are moved or given up. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
+@SuppressWarnings("try")
 class QueueOrdersTest {
     @Test
     void aPausedQueueHandsOutNothing(Sandbox millrace, MillraceClient client) {
@@ -46,7 +47,6 @@ class QueueOrdersTest {
             assertThat(seen).isEmpty();
             client.queues().alter(queue, FAST);
             awaitDone(client, queue, 10);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen).hasSize(10);
     }
@@ -74,7 +74,6 @@ class QueueOrdersTest {
                     .containsExactly(new QueueRewind(0, 1_000, 3_000));
             assertThat(client.queues().rewind(queue, StartAt.start())).containsExactly(new QueueRewind(0, 0, 3_000));
             awaitDone(client, queue, 5_998);
-            assertThat(worker).isNotNull();
         }
         List<Integer> again = List.copyOf(seen).subList(3_000, 5_999);
         for (int key = 0; key < 10; key++) {
@@ -110,7 +109,6 @@ class QueueOrdersTest {
             assertThat(seen).hasSizeLessThan(100).contains(0, 1).doesNotHaveDuplicates();
             assertThat(client.queues().rewind(queue, StartAt.offset(100))).hasSize(1);
             await().atMost(SOON).until(() -> seen.containsAll(List.of(100, 300, 499)));
-            assertThat(worker).isNotNull();
         }
         assertThat(seen).doesNotContain(99);
     }
@@ -125,7 +123,6 @@ class QueueOrdersTest {
             throw new PoisonException(number(message) % 2 == 0 ? "even" : "odd");
         })) {
             await().atMost(SOON).until(() -> sum(client, queue, QueueDescription.Partition::dead) == 10);
-            assertThat(worker).isNotNull();
         }
         assertThat(client.queues().planPurgeDead(queue, "even")).isEqualTo(5);
         assertThat(client.queues().purgeDead(queue, "even")).isEqualTo(5);
@@ -158,7 +155,6 @@ class QueueOrdersTest {
             assertThat(seen).noneMatch(n -> n % 5 == 3);
             assertThat(client.queues().unpark(queue, key)).isTrue();
             awaitDone(client, queue, 50);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen.stream().filter(n -> n % 5 == 3)).isSorted().hasSize(10);
     }
@@ -189,7 +185,6 @@ class QueueOrdersTest {
             assertThat(seen).containsExactly(3, 1);
             millrace.clock().advance(Duration.ofDays(10));
             awaitDone(client, queue, 3);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen).containsExactly(3, 1, 2);
     }

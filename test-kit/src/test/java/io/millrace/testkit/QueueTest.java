@@ -46,6 +46,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Work queues with a real broker: what workers get, and when. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
+@SuppressWarnings("try")
 class QueueTest {
     private static MillraceClient second(Sandbox millrace) {
         return millrace.connect(ClientConfig.of(millrace.bootstrap()));
@@ -100,7 +101,6 @@ class QueueTest {
             }
         })) {
             awaitDone(client, queue, 18);
-            assertThat(worker).isNotNull();
         }
         assertThat(attempts.get(3)).hasValue(3);
         assertThat(attempts.get(5)).hasValue(1);
@@ -119,7 +119,6 @@ class QueueTest {
         try (QueueWorker worker = client.work(queue).handle(message -> again.add(number(message)))) {
             assertThat(client.queues().redrive(queue, Queues.Redrive.ALL)).isEqualTo(2);
             awaitDone(client, queue, 20);
-            assertThat(worker).isNotNull();
         }
         assertThat(again).containsExactlyInAnyOrder(3, 5);
         assertThat(sum(client, queue, QueueDescription.Partition::dead)).isZero();
@@ -140,7 +139,6 @@ class QueueTest {
             assertThat(client.admin().addPartitions(topic, 5).partitions()).hasSize(5);
             publish(second(millrace), topic, 100, 500, 20);
             awaitDone(client, queue, 500);
-            assertThat(worker).isNotNull();
         }
         assertThat(partitions).hasSize(500).contains(0, 1, 2, 3, 4);
     }
@@ -174,7 +172,6 @@ class QueueTest {
             }
         })) {
             awaitDone(client, queue, 500);
-            assertThat(worker).isNotNull();
         }
         assertThat(wrong).isEmpty();
     }
@@ -197,7 +194,6 @@ class QueueTest {
             messages.forEach(one -> seen.add(number(one)));
         })) {
             awaitDone(client, queue, 1_000);
-            assertThat(worker).isNotNull();
         }
         assertThat(wrong).isEmpty();
         assertThat(most).hasValueGreaterThan(1);
@@ -227,7 +223,6 @@ class QueueTest {
             }
             end.countDown();
             awaitDone(client, queue, 1);
-            assertThat(worker).isNotNull();
         }
         assertThat(attempts).hasValue(1);
     }
@@ -281,7 +276,6 @@ class QueueTest {
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
         try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
             await().atMost(SOON).until(() -> seen.size() == 10);
-            assertThat(worker).isNotNull();
         }
         assertThat(sum(client, queue, QueueDescription.Partition::pending)).isEqualTo(1);
         millrace.clock().advance(Duration.ofDays(29));
@@ -290,7 +284,6 @@ class QueueTest {
             assertThat(seen).hasSize(10);
             millrace.clock().advance(Duration.ofDays(1));
             awaitDone(client, queue, 11);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen).hasSize(11).contains(100);
     }
@@ -322,7 +315,6 @@ class QueueTest {
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
         try (QueueWorker worker = client.work(queue).concurrency(1).handle(message -> seen.add(number(message)))) {
             awaitDone(client, queue, 40);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen.stream().filter(n -> n < 10)).isSorted();
         assertThat(seen.stream().filter(n -> n >= 10)).containsExactlyElementsOf(expected);
@@ -356,7 +348,6 @@ class QueueTest {
             awaitDone(client, queue, 2);
             assertThat(client.queues().redrive(queue, Queues.Redrive.ALL)).isEqualTo(6);
             awaitDone(client, queue, 8);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen).containsExactlyInAnyOrder(10, 11, 0, 1, 2, 3, 4, 9);
     }
@@ -396,7 +387,6 @@ class QueueTest {
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
         try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
             awaitDone(client, queue, 10);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen)
                 .containsExactlyInAnyOrder(1_000, 2_991, 2_992, 2_993, 2_994, 2_995, 2_996, 2_997, 2_998, 2_999);
@@ -418,7 +408,6 @@ class QueueTest {
         })) {
             awaitDone(client, queue, 90);
             await().atMost(SOON).until(() -> sum(client, queue, QueueDescription.Partition::dead) == 0);
-            assertThat(worker).isNotNull();
         }
         String second = millrace.name("letters");
         client.queues().create(second, letters, true, FAST);
@@ -431,7 +420,6 @@ class QueueTest {
             assertThat(seen.put(number(message), headers)).isNull();
         })) {
             awaitDone(client, second, 10);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen).containsOnlyKeys(0, 10, 20, 30, 40, 50, 60, 70, 80, 90);
         assertThat(seen.values())
@@ -461,7 +449,6 @@ class QueueTest {
             await().atMost(Duration.ofSeconds(90))
                     .until(() -> client.queues().describe(queue).partitions().stream()
                             .allMatch(one -> one.pending() == 0 && one.dead() == 0));
-            assertThat(worker).isNotNull();
         }
         assertThat(client.admin().describeTopic(letters).partitions().get(0).logEnd())
                 .isEqualTo(messages);
@@ -480,12 +467,10 @@ class QueueTest {
             enough.countDown();
         })) {
             enough.await();
-            assertThat(worker).isNotNull();
         }
         millrace.clock().advance(Duration.ofSeconds(10)); // the broker gives the worker up
         try (QueueWorker worker = client.work(queue).concurrency(3).handle(message -> seen.add(number(message)))) {
             awaitDone(client, queue, 100);
-            assertThat(worker).isNotNull();
         }
         assertThat(seen).hasSize(100).doesNotHaveDuplicates();
     }

@@ -41,7 +41,7 @@ final class CertificateLoginTest {
 
     @Test
     void theCommonNameIsTheUser() throws Exception {
-        Identity operations = secured.certificate("operations", Instant.now());
+        Identity operations = secured.certificates.user("operations", Instant.now());
         try (Connection connection = secured.clients(operations).newConnection();
                 Channel channel = connection.createChannel()) {
             channel.queueDeclare("invoices", true, false, false, null);
@@ -52,7 +52,7 @@ final class CertificateLoginTest {
                     .asString(UTF_8)
                     .isEqualTo("hello");
         }
-        Identity billing = secured.certificate("billing", Instant.now());
+        Identity billing = secured.certificates.user("billing", Instant.now());
         try (Connection connection = secured.clients(billing).newConnection()) {
             Channel channel = connection.createChannel();
             assertThatThrownBy(() -> channel.basicGet("invoices", true))
@@ -64,12 +64,12 @@ final class CertificateLoginTest {
     @Test
     void refusesBorrowedNamesAndExpiredCertificates() throws Exception {
         for (String name : new String[] {"ann", "unknown"}) {
-            Identity borrowed = secured.certificate(name, Instant.now());
+            Identity borrowed = secured.certificates.user(name, Instant.now());
             assertThatThrownBy(() -> secured.clients(borrowed).newConnection())
                     .isInstanceOf(AuthenticationFailureException.class)
                     .hasMessageContaining("Login was refused using authentication mechanism EXTERNAL");
         }
-        Identity expired = secured.certificate("operations", Instant.now().minus(Duration.ofDays(2)));
+        Identity expired = secured.certificates.user("operations", Instant.now().minus(Duration.ofDays(2)));
         assertThatThrownBy(() -> secured.clients(expired).newConnection()).isInstanceOf(IOException.class);
     }
 
@@ -82,13 +82,13 @@ final class CertificateLoginTest {
     @Test
     void revocationEndsConnections() throws Exception {
         secured.certifiedUser("sales", true);
-        Identity old = secured.certificate("sales", Instant.now());
-        Identity next = secured.certificate("sales", Instant.now().plusSeconds(2));
+        Identity old = secured.certificates.user("sales", Instant.now());
+        Identity next = secured.certificates.user("sales", Instant.now().plusSeconds(2));
         CountDownLatch ended = new CountDownLatch(1);
         Connection connection = secured.clients(old).newConnection();
         connection.addShutdownListener(cause -> ended.countDown());
-        secured.access.revokeCertificates(
-                "sales", next.certificate().getNotBefore().toInstant());
+        secured.access()
+                .revokeCertificates("sales", next.certificate().getNotBefore().toInstant());
         long revoked = System.nanoTime();
         assertThat(ended.await(15, TimeUnit.SECONDS)).isTrue(); // 1 s on an idle machine
         System.out.println("certificate revocation: an AMQP connection ended after "

@@ -52,7 +52,7 @@ final class DeadlineClockTest {
 
     @Test
     void settingTheClockNeitherExpiresNorDelaysMessages(@TempDir Path directory) throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(directory, time, () -> Long.MAX_VALUE);
+        try (AmqpBroker broker = AmqpBroker.start(directory, time);
                 Connection connection = broker.clients().newConnection()) {
             Channel channel = connection.createChannel();
             declare(channel, "long", Duration.ofMinutes(30));
@@ -72,14 +72,14 @@ final class DeadlineClockTest {
     @Test
     void aRestartDoesNotRenewAMessageWithATimestampInTheFuture(@TempDir Path directory) throws Exception {
         clockError = Duration.ofHours(-1); // the listener takes timestamps from the system's clock
-        try (AmqpBroker broker = AmqpBroker.start(directory, time, () -> Long.MAX_VALUE);
+        try (AmqpBroker broker = AmqpBroker.start(directory, time);
                 Connection connection = broker.clients().newConnection()) {
             Channel channel = connection.createChannel();
             declare(channel, "old", Duration.ofMinutes(5));
             publish(channel, "old");
         }
         clockError = clockError.plusMinutes(6);
-        try (AmqpBroker broker = AmqpBroker.start(directory, time, () -> Long.MAX_VALUE);
+        try (AmqpBroker broker = AmqpBroker.start(directory, time);
                 Connection connection = broker.clients().newConnection()) {
             awaitMessage(connection.createChannel(), "old-expired");
         }
@@ -87,14 +87,14 @@ final class DeadlineClockTest {
 
     @Test
     void anOutageCountsAtOnce(@TempDir Path directory) throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(directory, time, () -> Long.MAX_VALUE);
+        try (AmqpBroker broker = AmqpBroker.start(directory, time);
                 Connection connection = broker.clients().newConnection()) {
             Channel channel = connection.createChannel();
             declare(channel, "old", Duration.ofMinutes(5));
             publish(channel, "old");
         }
         clockError = Duration.ofMinutes(6);
-        try (AmqpBroker broker = AmqpBroker.start(directory, time, () -> Long.MAX_VALUE);
+        try (AmqpBroker broker = AmqpBroker.start(directory, time);
                 Connection connection = broker.clients().newConnection()) {
             Channel channel = connection.createChannel();
             assertThat(channel.basicGet("old", true)).isNull();

@@ -9,7 +9,6 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,8 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class FinishedMessagesTest {
     @Test
     void finishedMessagesGiveWayBeforeTheDiskIsFullAndUnfinishedOnesStay(@TempDir Path directory) throws Exception {
-        AtomicLong usable = new AtomicLong(Long.MAX_VALUE);
-        try (AmqpBroker broker = AmqpBroker.start(directory, usable::get, "storage.disk-reserve=100MiB");
+        try (AmqpBroker broker = AmqpBroker.start(directory, "storage.disk-reserve=100MiB");
                 Connection connection = broker.clients().newConnection();
                 MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
             Channel channel = connection.createChannel();
@@ -36,7 +34,7 @@ final class FinishedMessagesTest {
             assertThat(client.admin().describeTopic(topic).partitions().get(0).logStart())
                     .isZero();
 
-            usable.set(150 << 20);
+            broker.setUsableBytes(150 << 20);
             await().atMost(Duration.ofSeconds(40))
                     .until(() -> client.admin()
                                     .describeTopic(topic)

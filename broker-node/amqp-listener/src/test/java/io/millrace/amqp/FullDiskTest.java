@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,9 +22,8 @@ final class FullDiskTest {
 
     @Test
     void aPublisherThatWaitsForItsConfirmIsTold() throws Exception {
-        AtomicLong usable = new AtomicLong(Long.MAX_VALUE);
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
-        try (AmqpBroker broker = AmqpBroker.start(directory, usable::get);
+        try (AmqpBroker broker = AmqpBroker.start(directory);
                 Connection publisher = broker.clients().newConnection()) {
             publisher.addBlockedListener(reason -> seen.add("blocked"), () -> seen.add("unblocked"));
             Channel channel = publisher.createChannel();
@@ -34,13 +32,13 @@ final class FullDiskTest {
             channel.addConfirmListener(
                     (number, multiple) -> seen.add("stored"), (number, multiple) -> seen.add("nack"));
 
-            usable.set(0);
+            broker.setUsableBytes(0);
             String answer;
             do { // until the broker has checked the disk
                 channel.basicPublish("", "q", null, new byte[1]);
                 answer = seen.poll(SECONDS, TimeUnit.SECONDS);
             } while ("stored".equals(answer));
-            usable.set(Long.MAX_VALUE);
+            broker.setUsableBytes(Long.MAX_VALUE);
 
             assertThat(answer).isEqualTo("blocked");
             await().atMost(Duration.ofSeconds(SECONDS)).until(() -> seen.size() == 2);
@@ -50,9 +48,8 @@ final class FullDiskTest {
 
     @Test
     void publishersAreToldAndWait() throws Exception {
-        AtomicLong usable = new AtomicLong(Long.MAX_VALUE);
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
-        try (AmqpBroker broker = AmqpBroker.start(directory, usable::get);
+        try (AmqpBroker broker = AmqpBroker.start(directory);
                 Connection publisher = broker.clients().newConnection();
                 Connection consumer = broker.clients().newConnection()) {
             publisher.addBlockedListener(reason -> seen.add("blocked: " + reason), () -> seen.add("unblocked"));
@@ -62,7 +59,7 @@ final class FullDiskTest {
             channel.basicPublish("", "q", null, new byte[1]);
             channel.waitForConfirmsOrDie(TimeUnit.SECONDS.toMillis(SECONDS));
 
-            usable.set(0);
+            broker.setUsableBytes(0);
             // The broker looks at the disk from time to time.
             await().atMost(Duration.ofSeconds(SECONDS)).until(() -> {
                 channel.basicPublish("", "q", null, new byte[1]);
@@ -70,7 +67,7 @@ final class FullDiskTest {
             });
             assertThat(seen.poll()).isEqualTo("blocked: low on disk");
             assertThat(consumer.createChannel().basicGet("q", true)).isNotNull();
-            usable.set(Long.MAX_VALUE);
+            broker.setUsableBytes(Long.MAX_VALUE);
             assertThat(seen.poll(SECONDS, TimeUnit.SECONDS)).isEqualTo("unblocked");
             channel.waitForConfirmsOrDie(TimeUnit.SECONDS.toMillis(SECONDS));
         }

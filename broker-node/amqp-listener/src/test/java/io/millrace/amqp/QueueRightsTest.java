@@ -38,10 +38,11 @@ final class QueueRightsTest {
         secured = new SecuredAmqp(directory, "audit.file=audit.log");
         secured.user("ann", true);
         secured.user("bob", false);
-        secured.access.addRules(List.of(
-                new Rule(false, "user:bob", "", Kind.TOPIC, "", true, Operation.ALL),
-                new Rule(false, "user:bob", "", Kind.QUEUE, "secret", true, Operation.CREATE),
-                new Rule(true, "user:bob", "", Kind.TOPIC, "secret", true, Operation.READ)));
+        secured.access()
+                .addRules(List.of(
+                        new Rule(false, "user:bob", "", Kind.TOPIC, "", true, Operation.ALL),
+                        new Rule(false, "user:bob", "", Kind.QUEUE, "secret", true, Operation.CREATE),
+                        new Rule(true, "user:bob", "", Kind.TOPIC, "secret", true, Operation.READ)));
         ann = connect("ann");
     }
 
@@ -65,16 +66,16 @@ final class QueueRightsTest {
         var unused = ann.createChannel().queueDeclare(queue, true, false, false, Map.of());
         try (MillraceClient client = secured.connect("default", "")) {
             String topic = client.queues().describe(queue).queue().topic();
-            assertThat(secured.access
+            assertThat(secured.access()
                             .explain("bob", Operation.READ, Kind.TOPIC, topic)
                             .isAllowed())
                     .isFalse();
-            secured.access.addRules(List.of(SecuredAmqp.rule("bob", Operation.READ, Kind.QUEUE, queue)));
-            assertThat(secured.access
+            secured.access().addRules(List.of(SecuredAmqp.rule("bob", Operation.READ, Kind.QUEUE, queue)));
+            assertThat(secured.access()
                             .explain("bob", Operation.READ, Kind.TOPIC, topic)
                             .isAllowed())
                     .isTrue();
-            assertThat(secured.access
+            assertThat(secured.access()
                             .explain("bob", Operation.WRITE, Kind.TOPIC, topic)
                             .isAllowed())
                     .isFalse();
@@ -87,20 +88,21 @@ final class QueueRightsTest {
         String queue = "old" + name.substring(0, name.length() - 3);
         String user = "reader" + queue.length();
         secured.user(user, false);
-        secured.access.addRules(List.of(
-                new Rule(false, "user:" + user, "", Kind.TOPIC, "", true, Operation.READ),
-                new Rule(false, "user:" + user, "", Kind.QUEUE, "", true, Operation.READ)));
+        secured.access()
+                .addRules(List.of(
+                        new Rule(false, "user:" + user, "", Kind.TOPIC, "", true, Operation.READ),
+                        new Rule(false, "user:" + user, "", Kind.QUEUE, "", true, Operation.READ)));
         var unused = ann.createChannel().queueDeclare(queue, true, false, false, Map.of());
         try (MillraceClient client = secured.connect("default", "")) {
             String topic = client.queues().describe(queue).queue().topic();
             client.queues().delete(queue, true);
-            assertThat(secured.access
+            assertThat(secured.access()
                             .explain(user, Operation.READ, Kind.TOPIC, topic)
                             .isAllowed())
                     .isTrue();
-            secured.access.addRules(
-                    List.of(new Rule(true, "user:" + user, "", Kind.QUEUE, queue, false, Operation.READ)));
-            assertThat(secured.access
+            secured.access()
+                    .addRules(List.of(new Rule(true, "user:" + user, "", Kind.QUEUE, queue, false, Operation.READ)));
+            assertThat(secured.access()
                             .explain(user, Operation.READ, Kind.TOPIC, topic)
                             .isAllowed())
                     .isFalse();
@@ -112,7 +114,7 @@ final class QueueRightsTest {
         var unused = ann.createChannel()
                 .queueDeclare("wages", true, false, false, Map.of("x-dead-letter-exchange", "amq.fanout"));
         secured.user("ops", false);
-        secured.access.addRules(List.of(SecuredAmqp.rule("ops", Operation.ALTER, Kind.QUEUE, "wages")));
+        secured.access().addRules(List.of(SecuredAmqp.rule("ops", Operation.ALTER, Kind.QUEUE, "wages")));
         try (MillraceClient ops = secured.connect("default", secured.token("ops"))) {
             Queues queues = ops.queues();
             QueueSettings settings = queues.describe("wages").queue().settings();
@@ -123,7 +125,7 @@ final class QueueRightsTest {
                             .paused())
                     .isTrue();
 
-            secured.access.addRules(List.of(SecuredAmqp.rule("ops", Operation.READ, Kind.QUEUE, "wages")));
+            secured.access().addRules(List.of(SecuredAmqp.rule("ops", Operation.READ, Kind.QUEUE, "wages")));
             assertThat(queues.alter("wages", expiring).settings()).isEqualTo(expiring);
         }
     }

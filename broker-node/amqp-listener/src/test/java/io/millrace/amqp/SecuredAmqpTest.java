@@ -110,9 +110,10 @@ final class SecuredAmqpTest {
                 assertThat(refusal(connection.createChannel(), it -> it.queueDelete(queue)))
                         .contains("ACCESS_REFUSED - configure " + refused);
             }
-            secured.access.addRules(
-                    List.of(SecuredAmqp.rule("bob", Access.Operation.WRITE, Access.Kind.QUEUE, "jobs")));
-            secured.access.addRules(List.of(SecuredAmqp.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
+            secured.access()
+                    .addRules(List.of(SecuredAmqp.rule("bob", Access.Operation.WRITE, Access.Kind.QUEUE, "jobs")));
+            secured.access()
+                    .addRules(List.of(SecuredAmqp.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
             Channel channel = connection.createChannel();
             channel.confirmSelect();
             channel.basicPublish("", "jobs", null, new byte[1]);
@@ -125,7 +126,7 @@ final class SecuredAmqpTest {
     void aConsumerLosesItsMessagesWithItsRule() throws Exception {
         List<Access.Rule> read =
                 List.of(SecuredAmqp.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "confidential"));
-        secured.access.addRules(read);
+        secured.access().addRules(read);
         try (Connection owner =
                         secured.clients("ann", SecuredAmqp.PASSWORD, true).newConnection();
                 Connection reader =
@@ -148,7 +149,7 @@ final class SecuredAmqpTest {
                     tag -> cancelled.countDown());
             long first = Objects.requireNonNull(tags.poll(30, TimeUnit.SECONDS));
             assertThat(tags.poll(30, TimeUnit.SECONDS)).isNotNull();
-            secured.access.removeRules(read);
+            secured.access().removeRules(read);
             assertThat(cancelled.await(15, TimeUnit.SECONDS)).isTrue(); // 1 s on an idle machine
 
             Set<Byte> left = new HashSet<>();
@@ -223,7 +224,7 @@ final class SecuredAmqpTest {
         Connection connection =
                 secured.clients("eve", SecuredAmqp.PASSWORD, true).newConnection();
         connection.addShutdownListener(cause -> ended.countDown());
-        secured.access.changePassword("eve", "another long password");
+        secured.access().changePassword("eve", "another long password");
         assertThat(ended.await(20, TimeUnit.SECONDS)).isTrue();
         connection.abort();
         assertThatThrownBy(

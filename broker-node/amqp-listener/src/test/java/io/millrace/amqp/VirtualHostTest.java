@@ -114,9 +114,10 @@ final class VirtualHostTest {
     @Test
     void aUserNeedsRightsInTheVirtualHost() throws Exception {
         secured.user("bob", false);
-        secured.access.addRules(List.of(
-                SecuredAmqp.rule("bob", Operation.ALL, Kind.QUEUE, "mail"),
-                SecuredAmqp.rule("bob", Operation.DESCRIBE, Kind.CLUSTER, "")));
+        secured.access()
+                .addRules(List.of(
+                        SecuredAmqp.rule("bob", Operation.ALL, Kind.QUEUE, "mail"),
+                        SecuredAmqp.rule("bob", Operation.DESCRIBE, Kind.CLUSTER, "")));
         for (String vhost : List.of("acme", "absent", "a b", "")) {
             assertThatThrownBy(() -> connect("bob", vhost))
                     .hasStackTraceContaining("NOT_ALLOWED - vhost " + vhost + " not found");
@@ -133,7 +134,7 @@ final class VirtualHostTest {
     void theManagerOfANamespaceHasNoRightsBeyondIt() {
         acme.access().createUser("shop", null, List.of(), false);
         Rule manages = SecuredAmqp.rule("shop", Operation.ALL, Kind.NAMESPACE, "acme");
-        secured.access.addRules(List.of(manages, SecuredAmqp.rule("ann", Operation.READ, Kind.TOPIC, "of-default")));
+        secured.access().addRules(List.of(manages, SecuredAmqp.rule("ann", Operation.READ, Kind.TOPIC, "of-default")));
         String token = secured.token("shop");
         try (MillraceClient own = secured.connect("", token);
                 MillraceClient inDefault = secured.connect("default", token);
@@ -145,7 +146,7 @@ final class VirtualHostTest {
             assertThat(own.access().rules())
                     .contains(manages, reads)
                     .noneMatch(rule -> rule.name().equals("of-default"));
-            assertThat(secured.access.rules())
+            assertThat(secured.access().rules())
                     .contains(new Rule(false, "user:ann", "", Kind.QUEUE, "carts", false, Operation.READ, "acme"));
             assertThat(own.namespaces().list()).map(Namespaces.Summary::name).containsExactly("acme", "default");
 
@@ -167,13 +168,14 @@ final class VirtualHostTest {
     @Test
     void aQueueWithItsTopicNeedsTheRightsToBoth() {
         secured.user("eve", false);
-        secured.access.addRules(List.of(SecuredAmqp.rule("eve", Operation.ALL, Kind.QUEUE, "own")));
+        secured.access().addRules(List.of(SecuredAmqp.rule("eve", Operation.ALL, Kind.QUEUE, "own")));
         try (MillraceClient eve = secured.connect("", secured.token("eve"))) {
             assertRefused(
                     ErrorCode.NOT_AUTHORIZED, () -> eve.queues().createWithTopic("own", "own", QueueSettings.DEFAULT));
-            secured.access.addRules(List.of(
-                    SecuredAmqp.rule("eve", Operation.CREATE, Kind.TOPIC, "own"),
-                    SecuredAmqp.rule("eve", Operation.READ, Kind.TOPIC, "own")));
+            secured.access()
+                    .addRules(List.of(
+                            SecuredAmqp.rule("eve", Operation.CREATE, Kind.TOPIC, "own"),
+                            SecuredAmqp.rule("eve", Operation.READ, Kind.TOPIC, "own")));
             eve.queues().createWithTopic("own", "own", QueueSettings.DEFAULT);
             assertRefused(ErrorCode.NOT_AUTHORIZED, () -> eve.queues().deleteWithTopic("own", true));
         }

@@ -111,15 +111,15 @@ final class AclTest {
             AclBinding idempotent = new AclBinding(
                     new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL),
                     new AccessControlEntry("User:bob", "*", AclOperation.IDEMPOTENT_WRITE, AclPermissionType.ALLOW));
-            secured.access.addRules(
-                    List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
+            secured.access()
+                    .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
             get(admin.createAcls(List.of(read, group, idempotent)).all());
             assertThat(get(admin.describeAcls(AclBindingFilter.ANY).values())).containsExactlyInAnyOrder(read, group);
-            assertThat(secured.access.rules()).hasSize(3);
+            assertThat(secured.access().rules()).hasSize(3);
             assertThat(get(admin.deleteAcls(List.of(read.toFilter())).all())).containsExactly(read);
             assertThat(get(admin.deleteAcls(List.of(AclBindingFilter.ANY)).all()))
                     .containsExactly(group);
-            assertThat(secured.access.rules())
+            assertThat(secured.access().rules())
                     .as("the rule for a queue, which Kafka does not know")
                     .hasSize(1);
         }

@@ -56,7 +56,7 @@ final class CertificateLoginTest {
     }
 
     private static void create(String topic) throws Exception {
-        try (Admin admin = Admin.create(secured.client(secured.certificate("operations", Instant.now())))) {
+        try (Admin admin = Admin.create(secured.client(secured.certificates.user("operations", Instant.now())))) {
             admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get(30, TimeUnit.SECONDS);
         }
     }
@@ -64,7 +64,7 @@ final class CertificateLoginTest {
     @Test
     void theCommonNameIsTheUser() throws Exception {
         create("invoices");
-        Map<String, Object> config = secured.client(secured.certificate("billing", Instant.now()));
+        Map<String, Object> config = secured.client(secured.certificates.user("billing", Instant.now()));
         assertThat(topics(config)).isEmpty();
         config.put("max.block.ms", "30000");
         try (KafkaProducer<String, String> producer =
@@ -72,8 +72,9 @@ final class CertificateLoginTest {
             ProducerRecord<String, String> record = new ProducerRecord<>("invoices", "k", "v".repeat(500_000));
             assertThatThrownBy(() -> producer.send(record).get(30, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
-            secured.access.addRules(
-                    List.of(SecuredKafka.rule("billing", Access.Operation.WRITE, Access.Kind.TOPIC, "invoices")));
+            secured.access()
+                    .addRules(List.of(
+                            SecuredKafka.rule("billing", Access.Operation.WRITE, Access.Kind.TOPIC, "invoices")));
             assertThat(producer.send(record).get(30, TimeUnit.SECONDS).offset()).isZero();
         }
     }
@@ -82,7 +83,7 @@ final class CertificateLoginTest {
     @Test
     void aPasswordReplacesTheCertificate() throws Exception {
         create("seen-by-administrators");
-        Map<String, Object> config = secured.client(secured.certificate("billing", Instant.now()));
+        Map<String, Object> config = secured.client(secured.certificates.user("billing", Instant.now()));
         secured.client("SCRAM-SHA-512", "ann", SecuredKafka.PASSWORD).forEach(config::putIfAbsent);
         config.put("security.protocol", "SASL_SSL");
         assertThat(topics(config)).contains("seen-by-administrators");
@@ -101,11 +102,11 @@ final class CertificateLoginTest {
 
     @Test
     void refusesBorrowedNamesAndExpiredCertificates() throws Exception {
-        assertThat(refusal(secured.certificate("ann", Instant.now())))
+        assertThat(refusal(secured.certificates.user("ann", Instant.now())))
                 .as("ann has a password")
                 .isInstanceOf(TimeoutException.class);
-        assertThat(refusal(secured.certificate("unknown", Instant.now()))).isInstanceOf(TimeoutException.class);
-        assertThat(refusal(secured.certificate("operations", Instant.now().minus(Duration.ofDays(2)))))
+        assertThat(refusal(secured.certificates.user("unknown", Instant.now()))).isInstanceOf(TimeoutException.class);
+        assertThat(refusal(secured.certificates.user("operations", Instant.now().minus(Duration.ofDays(2)))))
                 .as("expired")
                 .isInstanceOf(SslAuthenticationException.class);
     }
@@ -115,8 +116,8 @@ final class CertificateLoginTest {
     void revocationEndsConnections() throws Exception {
         secured.certifiedUser("sales", true);
         create("news");
-        Identity old = secured.certificate("sales", Instant.now());
-        Identity next = secured.certificate("sales", Instant.now().plusSeconds(2));
+        Identity old = secured.certificates.user("sales", Instant.now());
+        Identity next = secured.certificates.user("sales", Instant.now().plusSeconds(2));
         Map<String, Object> config = secured.client(old);
         config.put("fetch.max.wait.ms", "25000");
         try (KafkaConsumer<String, String> consumer =
@@ -125,8 +126,9 @@ final class CertificateLoginTest {
             consumer.seekToBeginning(consumer.assignment());
             assertThat(consumer.poll(Duration.ofSeconds(2))).isEmpty();
             double before = closed(consumer);
-            secured.access.revokeCertificates(
-                    "sales", next.certificate().getNotBefore().toInstant());
+            secured.access()
+                    .revokeCertificates(
+                            "sales", next.certificate().getNotBefore().toInstant());
             long revoked = System.nanoTime();
             while (closed(consumer) == before) {
                 assertThat(System.nanoTime() - revoked).isLessThan(TimeUnit.SECONDS.toNanos(15)); // 1 s if idle

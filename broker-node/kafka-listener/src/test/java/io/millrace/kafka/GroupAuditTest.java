@@ -18,9 +18,10 @@ class GroupAuditTest {
     @Test
     void everyRefusalOfARequestForAGroupIsLogged(@TempDir Path directory) throws Exception {
         try (SecuredKafka secured = new SecuredKafka(directory, "audit.file=audit.log");
-                GroupConnection kafka = new GroupConnection(secured.broker)) {
+                GroupConnection kafka = new GroupConnection(secured.kafka)) {
             secured.user("eve", false);
-            secured.access.addRules(List.of(SecuredKafka.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "own")));
+            secured.access()
+                    .addRules(List.of(SecuredKafka.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "own")));
             String login = Base64.getEncoder()
                     .encodeToString(("\0eve\0" + SecuredKafka.PASSWORD).getBytes(StandardCharsets.UTF_8));
             ask(kafka, ApiKeys.SASL_HANDSHAKE, 1, "{mechanism: 'PLAIN'}");
@@ -34,9 +35,9 @@ class GroupAuditTest {
 
             // A member that is removed because its right has ended is refused, too.
             var rule = SecuredKafka.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "ended");
-            secured.access.addRules(List.of(rule));
+            secured.access().addRules(List.of(rule));
             var unused = kafka.join("ended", new byte[0]);
-            secured.access.removeRules(List.of(rule));
+            secured.access().removeRules(List.of(rule));
 
             await().atMost(Duration.ofSeconds(30))
                     .untilAsserted(() -> assertThat(String.join(

@@ -1,80 +1,35 @@
 package io.millrace.kafka;
 
-import io.millrace.broker.Broker;
-import io.millrace.broker.config.ConfigLoader;
-import io.millrace.broker.process.Environment;
-import io.millrace.time.Time;
-import java.io.IOException;
-import java.net.ServerSocket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 
-/** A broker in this process that listens for Kafka's clients on loopback. */
-final class KafkaBroker implements AutoCloseable {
-    private final Broker broker;
-    private final int port;
-
-    private KafkaBroker(Broker broker, int port) {
-        this.broker = broker;
-        this.port = port;
+/** A {@link TestBroker} that listens for Kafka's clients. */
+record KafkaBroker(TestBroker broker) implements AutoCloseable {
+    static KafkaBroker start(Path directory, String... settings) {
+        return new KafkaBroker(TestBroker.start(directory, withListener(settings)));
     }
 
-    static KafkaBroker start(Path directory, String... settings) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
-        ConfigLoader loader = new ConfigLoader(1, 256L << 20)
-                .set("data-directory", directory.toString())
-                .set("listen.port", "0")
-                .set("http.port", "0")
-                .set("kafka.port", Integer.toString(port))
-                .set("storage.segment-bytes", "4MiB")
-                .set("stop.grace", "1s");
-        for (String setting : settings) {
-            loader.set(setting);
-        }
-        Broker broker = Broker.start(
-                loader.load(),
-                new Environment(
-                        Time.system(),
-                        System::nanoTime,
-                        () -> ThreadLocalRandom.current().nextLong(),
-                        (what, cause) -> {
-                            throw new AssertionError(what, cause);
-                        },
-                        any -> Long.MAX_VALUE,
-                        ProcessHandle.current().pid()));
-        return new KafkaBroker(broker, port);
+    /** The port is chosen in advance, because {@link CoreProbe} finds a broker by its setting. */
+    static String[] withListener(String... settings) {
+        return TestBroker.concat(new String[] {"kafka.port=" + FreePorts.take(1).get(0)}, settings);
     }
 
     int port() {
-        return port;
-    }
-
-    /** Returns the value of a metric without labels. */
-    double metric(String name) throws IOException, InterruptedException {
-        URI page = URI.create("http://127.0.0.1:" + broker.httpPort() + "/metrics");
-        return HttpClient.newHttpClient()
-                .send(HttpRequest.newBuilder(page).build(), HttpResponse.BodyHandlers.ofLines())
-                .body()
-                .filter(line -> line.startsWith(name + " "))
-                .mapToDouble(line -> Double.parseDouble(line.substring(name.length() + 1)))
-                .findFirst()
-                .orElseThrow();
+        return broker.port("kafka");
     }
 
     int grpcPort() {
-        return broker.grpcPort();
+        return broker.port("grpc");
+    }
+
+    double metric(String name) {
+        return broker.metric(name);
     }
 
     Map<String, Object> clientConfig() {
-        return Map.of("bootstrap.servers", "127.0.0.1:" + port);
+        return Map.of("bootstrap.servers", "127.0.0.1:" + port());
     }
 
     @Override

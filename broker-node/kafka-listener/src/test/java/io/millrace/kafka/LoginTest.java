@@ -101,9 +101,9 @@ final class LoginTest {
 
     @Test
     void aPasswordMayBeginAsATokenDoes() throws Exception {
-        var unused = secured.access.createUser("liz", "mlr_is my password", List.of(), false);
+        var unused = secured.access().createUser("liz", "mlr_is my password", List.of(), false);
         assertThat(topics(secured.client("PLAIN", "liz", "mlr_is my password"))).isEmpty();
-        assertThatThrownBy(() -> secured.access.changePassword("liz", secured.token("liz")))
+        assertThatThrownBy(() -> secured.access().changePassword("liz", secured.token("liz")))
                 .hasMessageContaining("the form of a token");
     }
 
@@ -112,7 +112,7 @@ final class LoginTest {
         secured.user("dan", false);
         assertThat(topics(secured.client("PLAIN", "dan", SecuredKafka.PASSWORD)))
                 .isEmpty();
-        var unused = secured.access.setDisabled("dan", true);
+        var unused = secured.access().setDisabled("dan", true);
         for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256")) {
             assertThat(refusal(secured.client(mechanism, "dan", SecuredKafka.PASSWORD)))
                     .contains("Authentication failed: invalid user name");
@@ -134,8 +134,8 @@ final class LoginTest {
             ProducerRecord<String, String> record = new ProducerRecord<>("orders", "k", "v");
             assertThatThrownBy(() -> producer.send(record).get(30, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
-            secured.access.addRules(
-                    List.of(SecuredKafka.rule("bob", Access.Operation.WRITE, Access.Kind.TOPIC, "orders")));
+            secured.access()
+                    .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.WRITE, Access.Kind.TOPIC, "orders")));
             assertThat(producer.send(record).get(30, TimeUnit.SECONDS).offset()).isZero();
         }
     }
@@ -156,7 +156,7 @@ final class LoginTest {
             consumer.assign(List.of(new TopicPartition("news", 0)));
             consumer.seekToBeginning(consumer.assignment());
             assertThat(consumer.poll(Duration.ofSeconds(2))).isEmpty();
-            secured.access.changePassword("eve", "another long password");
+            secured.access().changePassword("eve", "another long password");
             long begin = System.nanoTime();
             assertThatThrownBy(() -> {
                         while (System.nanoTime() - begin < TimeUnit.SECONDS.toNanos(15)) {
@@ -227,7 +227,7 @@ final class LoginTest {
     }
 
     private static Socket connect() throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.broker.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.kafka.port());
         socket.setSoTimeout(30_000);
         return socket;
     }

@@ -48,10 +48,10 @@ final class NamespaceTest {
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
         secured = new SecuredKafka(directory);
-        secured.namespaces.create("acme");
+        secured.admin().namespaces().create("acme");
         secured.user("ann", true);
         secured.user("shop", true);
-        secured.access.setNamespace("shop", "acme");
+        secured.access().setNamespace("shop", "acme");
     }
 
     @AfterAll
@@ -145,7 +145,7 @@ final class NamespaceTest {
             assertThat(get(ann.deleteAcls(List.of(AclBindingFilter.ANY)).all())).isEmpty();
             assertThat(get(ann.describeAcls(AclBindingFilter.ANY).values())).isEmpty();
             assertThat(get(shop.describeAcls(AclBindingFilter.ANY).values())).containsExactly(acl);
-            assertThat(secured.access.rules()).map(Access.Rule::namespace).containsExactly("acme");
+            assertThat(secured.access().rules()).map(Access.Rule::namespace).containsExactly("acme");
         }
     }
 }

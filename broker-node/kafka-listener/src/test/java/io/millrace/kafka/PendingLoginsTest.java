@@ -22,9 +22,9 @@ final class PendingLoginsTest {
             InetAddress loopback = InetAddress.getLoopbackAddress();
             try (Admin ann = Admin.create(secured.client("PLAIN", "ann", SecuredKafka.PASSWORD))) {
                 assertThat(ann.listTopics().names().get(30, TimeUnit.SECONDS)).isEmpty();
-                try (Socket oldest = new Socket(loopback, secured.broker.port());
-                        Socket second = new Socket(loopback, secured.broker.port());
-                        Socket third = new Socket(loopback, secured.broker.port())) {
+                try (Socket oldest = new Socket(loopback, secured.kafka.port());
+                        Socket second = new Socket(loopback, secured.kafka.port());
+                        Socket third = new Socket(loopback, secured.kafka.port())) {
                     oldest.setSoTimeout(5_000); // earlier than the ten seconds after which it would be closed anyway
                     assertThat(oldest.getInputStream().read()).isEqualTo(-1);
                     assertThat(second.isConnected() && third.isConnected()).isTrue();

@@ -83,17 +83,20 @@ final class RevokedMemberTest {
     @Test
     void aMemberLeavesWithItsLogin() throws Exception {
         secured.user("eve", true);
-        takesOver("eve", () -> secured.access.changePassword("eve", "another long password"));
+        takesOver("eve", () -> secured.access().changePassword("eve", "another long password"));
     }
 
     @Test
     void aMemberLeavesWithItsRule() throws Exception {
         secured.user("bob", false);
-        secured.access.addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.TOPIC, "orders")));
-        secured.access.addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.GROUP, "of-bob")));
+        secured.access()
+                .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.TOPIC, "orders")));
+        secured.access()
+                .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.GROUP, "of-bob")));
         takesOver(
                 "bob",
-                () -> secured.access.removeRules(
-                        List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.GROUP, "of-bob"))));
+                () -> secured.access()
+                        .removeRules(
+                                List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.GROUP, "of-bob"))));
     }
 }

@@ -134,7 +134,7 @@ final class RightsTest {
     }
 
     private static Socket eve() throws Exception {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.broker.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.kafka.port());
         socket.setSoTimeout(30_000);
         var unused = Requests.ask(socket, HANDSHAKE, (short) 1, Requests.request(HANDSHAKE, "{mechanism: 'PLAIN'}"));
         String login = Base64.getEncoder()
@@ -151,7 +151,7 @@ final class RightsTest {
 
     /** Returns the highest version of each API. */
     private static Map<Integer, Short> announced() throws Exception {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.broker.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.kafka.port())) {
             ApiMessage answer = Requests.ask(socket, API_VERSIONS, (short) 0, Requests.request(API_VERSIONS, "{}"));
             Map<Integer, Short> versions = new TreeMap<>();
             ((ApiVersionsResponseData) answer)

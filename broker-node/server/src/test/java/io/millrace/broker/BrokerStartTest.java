@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;

@@ -2,6 +2,8 @@ package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.ErrorCode;

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.v1.WhoAmIRequest;
 import java.io.IOException;
 import java.net.InetAddress;

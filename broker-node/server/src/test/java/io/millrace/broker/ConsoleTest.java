@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.GroupServiceGrpc;

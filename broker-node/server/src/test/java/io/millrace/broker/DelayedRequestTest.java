@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.millrace.broker.access.TokenText;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.tls.TrustManagers;
 import io.millrace.tls.Pem;
 import io.millrace.v1.AccessServiceGrpc;

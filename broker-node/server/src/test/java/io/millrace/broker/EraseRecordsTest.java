@@ -7,6 +7,7 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;

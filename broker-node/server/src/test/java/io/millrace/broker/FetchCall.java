@@ -1,5 +1,6 @@
 package io.millrace.broker;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchServiceGrpc;

@@ -3,6 +3,7 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
 import java.io.IOException;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.v1.FetchPart;

@@ -10,6 +10,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.WorkRequest;

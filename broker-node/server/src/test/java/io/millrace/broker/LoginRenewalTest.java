@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Metadata;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.v1.CreateTokenRequest;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;

@@ -8,6 +8,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
+import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.internal.v1.OnBehalf;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;

@@ -7,7 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.cluster.Address;
-import io.millrace.broker.tls.TestCertificates;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCertificates;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.DiskImage;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;

@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DescribeTopicRequest;

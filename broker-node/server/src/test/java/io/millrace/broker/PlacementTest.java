@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.StatusRuntimeException;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.BrokerChange;

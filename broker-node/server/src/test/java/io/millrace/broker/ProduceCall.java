@@ -1,5 +1,6 @@
 package io.millrace.broker;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.ProduceResponse;
 import io.millrace.v1.ProduceServiceGrpc;

@@ -2,6 +2,8 @@ package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.DeleteTopicRequest;
 import io.millrace.v1.PartitionDescription;

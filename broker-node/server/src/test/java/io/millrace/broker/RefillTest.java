@@ -3,6 +3,8 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.PlacementTest.Writer;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.host.DataDirectory.ShardPaths;
 import io.millrace.replication.RaftVoter;
 import io.millrace.testing.FullStage;

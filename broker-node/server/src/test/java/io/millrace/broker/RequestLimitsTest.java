@@ -10,6 +10,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
+import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.rpc.transport.RandomRequests;
 import io.millrace.testing.Seeds;
 import io.millrace.v1.AccessServiceGrpc;

@@ -15,6 +15,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateNamespaceRequest;

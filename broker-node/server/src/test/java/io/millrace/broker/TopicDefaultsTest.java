@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.config.ConfigException;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.v1.AlterTopicConfigRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.PartitionStart;

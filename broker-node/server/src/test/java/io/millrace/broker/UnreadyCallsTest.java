@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
+import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.AccessServiceGrpc.AccessServiceBlockingStub;
 import io.millrace.v1.AdminServiceGrpc;

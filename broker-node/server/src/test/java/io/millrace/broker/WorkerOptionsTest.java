@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.ManualTime;
 import io.millrace.time.Time;
 import io.millrace.v1.CreateQueueRequest;

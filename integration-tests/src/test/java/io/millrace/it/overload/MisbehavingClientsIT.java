@@ -3,7 +3,7 @@ package io.millrace.it.overload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.it.cluster.ForkedBroker;
-import io.millrace.it.cluster.SecuredBroker;
+import io.millrace.it.cluster.SecuredForkedBroker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ final class MisbehavingClientsIT {
 
     @Test
     void withTlsAndLogins() throws Exception {
-        try (SecuredBroker secured = new SecuredBroker(directory, smallBroker())) {
+        try (SecuredForkedBroker secured = new SecuredForkedBroker(directory, smallBroker())) {
             String token = secured.administrator().token();
             Path authority = Path.of(secured.authorities());
             overload(secured.process(), secured.administrator().user(), port -> new LoadTarget(port, authority, token));

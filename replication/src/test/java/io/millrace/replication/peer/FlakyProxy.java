@@ -34,7 +34,7 @@ final class FlakyProxy implements AutoCloseable {
     private volatile boolean stalled;
 
     FlakyProxy(int target) throws IOException {
-        this.server = new ServerSocket(TestBroker.steadyPort(), 50, InetAddress.getLoopbackAddress());
+        this.server = new ServerSocket(TestPeer.steadyPort(), 50, InetAddress.getLoopbackAddress());
         this.target = target;
         daemon(this::accept);
     }

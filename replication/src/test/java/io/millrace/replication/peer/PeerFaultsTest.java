@@ -38,12 +38,12 @@ class PeerFaultsTest {
         }
     }
 
-    private TestBroker broker(int id) throws IOException {
-        return opened(new TestBroker(id));
+    private TestPeer broker(int id) throws IOException {
+        return opened(new TestPeer(id));
     }
 
-    private TestBroker brokerAt(int port) throws IOException {
-        return opened(new TestBroker(2, 1, PeerLimits.standard(), TestBroker.TIMES, port));
+    private TestPeer brokerAt(int port) throws IOException {
+        return opened(new TestPeer(2, 1, PeerLimits.standard(), TestPeer.TIMES, port));
     }
 
     private <T extends AutoCloseable> T opened(T one) {
@@ -51,20 +51,20 @@ class PeerFaultsTest {
         return one;
     }
 
-    private FlakyProxy proxyTo(TestBroker target) throws IOException {
+    private FlakyProxy proxyTo(TestPeer target) throws IOException {
         return opened(new FlakyProxy(target.streams.port()));
     }
 
-    private static void connect(TestBroker from, TestBroker to, int port) {
-        from.streams.connectTo(Map.of(to.id, TestBroker.at(port)));
+    private static void connect(TestPeer from, TestPeer to, int port) {
+        from.streams.connectTo(Map.of(to.id, TestPeer.at(port)));
         awaitUp(from, to);
     }
 
-    private static void awaitUp(TestBroker from, TestBroker to) {
+    private static void awaitUp(TestPeer from, TestPeer to) {
         await().until(() -> from.streams.connected().contains(to.id));
     }
 
-    private static void awaitDelivered(TestBroker to, PayloadId id, byte[] bytes) {
+    private static void awaitDelivered(TestPeer to, PayloadId id, byte[] bytes) {
         await().until(() -> to.received.containsKey(id));
         assertThat(to.received.get(id)).isEqualTo(bytes);
     }
@@ -83,8 +83,8 @@ class PeerFaultsTest {
 
     @Test
     void dropsAPayloadDamagedOnTheWayAndGoesOn() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         FlakyProxy proxy = proxyTo(b);
         proxy.harm(flip(1, Hello.BYTES + FrameHeader.BYTES + 500));
         connect(a, b, proxy.port());
@@ -104,8 +104,8 @@ class PeerFaultsTest {
 
     @Test
     void failsAPullWhoseAnswerIsDamagedAtOnce() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         FlakyProxy proxy = proxyTo(a);
         AtomicBoolean harmed = new AtomicBoolean();
         proxy.harm((number, position, bytes, length) -> {
@@ -123,13 +123,13 @@ class PeerFaultsTest {
 
         assertThat(b.stats(1).corrupt()).isEqualTo(1);
         ReceivedPayload again = b.streams.pull(1, id, TEN_SECONDS).get(20, SECONDS);
-        assertThat(TestBroker.take(again)).isEqualTo(a.bytes(id));
+        assertThat(TestPeer.take(again)).isEqualTo(a.bytes(id));
     }
 
     @Test
     void endsAStreamWhoseFramesAreDamagedAndConnectsAgain() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         FlakyProxy proxy = proxyTo(b);
         proxy.harm(flip(1, Hello.BYTES + 7));
         connect(a, b, proxy.port());
@@ -152,8 +152,8 @@ class PeerFaultsTest {
 
     @Test
     void takesAMereResetForABreakOnly() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         FlakyProxy proxy = proxyTo(b);
         connect(a, b, proxy.port());
 
@@ -181,18 +181,18 @@ class PeerFaultsTest {
 
     @Test
     void tellsOnceThatNobodyListensAnyMore() throws Exception {
-        TestBroker a = broker(1);
-        int port = TestBroker.steadyPort();
-        TestBroker b = brokerAt(port);
+        TestPeer a = broker(1);
+        int port = TestPeer.steadyPort();
+        TestPeer b = brokerAt(port);
         connect(a, b, port);
 
         b.close();
         await().until(() -> a.events.contains("refused 2"));
-        TestBroker again = brokerAt(port);
+        TestPeer again = brokerAt(port);
         awaitUp(a, again);
         again.close();
         await().until(() -> a.events.size() >= 6);
-        TestBroker third = brokerAt(port);
+        TestPeer third = brokerAt(port);
         awaitUp(a, third);
 
         // In between there were many tries, each refused.
@@ -209,13 +209,13 @@ class PeerFaultsTest {
 
     @Test
     void doesNotTakeAPeerThatNeverWasThereForDead() throws Exception {
-        TestBroker a = broker(1);
-        int port = TestBroker.steadyPort();
+        TestPeer a = broker(1);
+        int port = TestPeer.steadyPort();
 
-        a.streams.connectTo(Map.of(2, TestBroker.at(port)));
+        a.streams.connectTo(Map.of(2, TestPeer.at(port)));
         assertThat(a.status(2).up()).isFalse();
         await().during(Duration.ofMillis(300)).until(() -> a.events.isEmpty());
-        TestBroker late = brokerAt(port);
+        TestPeer late = brokerAt(port);
         awaitUp(a, late);
 
         assertThat(a.events).containsExactly("connected 2");
@@ -223,8 +223,8 @@ class PeerFaultsTest {
 
     @Test
     void endsASilentStreamItselfAndThenConcludesNothing() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         FlakyProxy proxy = proxyTo(b);
         int port = proxy.port();
         connect(a, b, port);
@@ -234,7 +234,7 @@ class PeerFaultsTest {
         proxy.close();
         // Refused many times now, until the peer is there again.
         await().during(Duration.ofMillis(500)).until(() -> a.events.size() == 2);
-        TestBroker again = brokerAt(port);
+        TestPeer again = brokerAt(port);
         awaitUp(a, again);
 
         assertThat(a.events).containsExactly("connected 2", "disconnected 2", "connected 2");
@@ -243,20 +243,20 @@ class PeerFaultsTest {
     @Test
     @FullStage
     void staysUpWhenNobodyHasAnythingToSay() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         connect(a, b, b.streams.port());
 
-        await().during(Duration.ofMillis(2L * TestBroker.TIMES.silence()))
+        await().during(Duration.ofMillis(2L * TestPeer.TIMES.silence()))
                 .atMost(Duration.ofSeconds(20))
                 .until(() -> a.events.equals(List.of("connected 2")));
     }
 
     @Test
     void leavesAPeerThatIsNoLongerWanted() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
-        TestBroker c = broker(3);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
+        TestPeer c = broker(3);
         a.connectTo(b, c);
         awaitUp(a, b);
         awaitUp(a, c);
@@ -279,8 +279,8 @@ class PeerFaultsTest {
         int mib = 1 << 20;
         long budget = 4L * mib;
         PeerLimits small = new PeerLimits(2, mib, budget, budget, 16, 64L * mib, 8, 2, mib, 16);
-        TestBroker a = opened(new TestBroker(1, 1, small, TestBroker.TIMES, 0));
-        TestBroker b = opened(new TestBroker(2, 1, small, TestBroker.TIMES, 0));
+        TestPeer a = opened(new TestPeer(1, 1, small, TestPeer.TIMES, 0));
+        TestPeer b = opened(new TestPeer(2, 1, small, TestPeer.TIMES, 0));
         connect(a, b, b.streams.port());
         connect(b, a, a.streams.port());
         b.hold.set(true);
@@ -297,11 +297,11 @@ class PeerFaultsTest {
         assertThat(b.streams.heldBytes()).isLessThanOrEqualTo(budget);
         // Longer than the silence that ends a stream: one that does not read is not dead, and what is missing can be
         // pulled.
-        await().during(Duration.ofMillis(2L * TestBroker.TIMES.silence()))
+        await().during(Duration.ofMillis(2L * TestPeer.TIMES.silence()))
                 .atMost(Duration.ofSeconds(20))
                 .until(() -> b.streams.heldBytes() <= budget && a.events.equals(List.of("connected 2")));
         ReceivedPayload pulled = b.streams.pull(1, asked, TEN_SECONDS).get(20, SECONDS);
-        assertThat(TestBroker.take(pulled)).isEqualTo(a.bytes(asked));
+        assertThat(TestPeer.take(pulled)).isEqualTo(a.bytes(asked));
 
         b.releaseHeld();
         await().until(() -> b.received.size() == a.stats(2).sentFrames());
@@ -315,15 +315,15 @@ class PeerFaultsTest {
     @Seeds(6)
     @FullStage
     void whatAFlakyNetworkLosesIsPulled(long seed) throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         FlakyProxy pushes = proxyTo(b);
         FlakyProxy pulls = proxyTo(a);
         SplittableRandom random = new SplittableRandom(seed);
         pushes.harm(harm(random.split()));
         pulls.harm(harm(random.split()));
-        a.streams.connectTo(Map.of(2, TestBroker.at(pushes.port())));
-        b.streams.connectTo(Map.of(1, TestBroker.at(pulls.port())));
+        a.streams.connectTo(Map.of(2, TestPeer.at(pushes.port())));
+        b.streams.connectTo(Map.of(1, TestPeer.at(pulls.port())));
 
         for (int index = 1; index <= 300; index++) {
             PayloadId id = a.add(1 + index % 3, index, random.nextInt(1, 1 << random.nextInt(1, 18)), seed);
@@ -346,14 +346,14 @@ class PeerFaultsTest {
         await().until(() -> b.streams.heldBytes() == 0);
     }
 
-    private static boolean pull(TestBroker broker, PayloadId id) throws InterruptedException {
+    private static boolean pull(TestPeer broker, PayloadId id) throws InterruptedException {
         try {
             ReceivedPayload payload =
                     broker.streams.pull(1, id, SECONDS.toNanos(1)).get();
             if (payload == null) {
                 return false;
             }
-            broker.received.put(id, TestBroker.take(payload));
+            broker.received.put(id, TestPeer.take(payload));
             return true;
         } catch (ExecutionException e) {
             return false;

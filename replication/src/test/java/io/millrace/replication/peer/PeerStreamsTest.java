@@ -35,31 +35,31 @@ class PeerStreamsTest {
         }
     }
 
-    private TestBroker broker(int id) throws IOException {
-        TestBroker broker = new TestBroker(id);
+    private TestPeer broker(int id) throws IOException {
+        TestPeer broker = new TestPeer(id);
         opened.add(broker);
         return broker;
     }
 
-    private static void pair(TestBroker a, TestBroker b) {
+    private static void pair(TestPeer a, TestPeer b) {
         a.connectTo(b);
         b.connectTo(a);
         await().until(() ->
                 a.streams.connected().contains(b.id) && b.streams.connected().contains(a.id));
     }
 
-    private static byte[] pulled(TestBroker from, int broker, PayloadId id) throws Exception {
+    private static byte[] pulled(TestPeer from, int broker, PayloadId id) throws Exception {
         ReceivedPayload payload = from.streams.pull(broker, id, TEN_SECONDS).get(20, SECONDS);
         assertThat(payload).isNotNull();
         assertThat(payload.id()).isEqualTo(id);
-        return TestBroker.take(payload);
+        return TestPeer.take(payload);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 43, 44, 45, 4_096, 16_383, 16_384, 1 << 20, (1 << 20) + 1, 16 << 20, 20 << 20})
     void pushesAndPulls(int length) throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         pair(a, b);
         PayloadId pushed = a.add(1, 1, length, 7);
         PayloadId asked = a.add(1, 2, length, 7);
@@ -78,8 +78,8 @@ class PeerStreamsTest {
 
     @Test
     void carriesShardsInTheOrderOfEach() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         pair(a, b);
         List<PayloadId> sent = new ArrayList<>();
         for (int index = 1; index <= 200; index++) {
@@ -97,8 +97,8 @@ class PeerStreamsTest {
 
     @Test
     void givesBackWhatItWasLent() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         a.lends = true;
         pair(a, b);
         for (int index = 1; index <= 100; index++) {
@@ -121,8 +121,8 @@ class PeerStreamsTest {
 
     @Test
     void deliversWhatIsPushedTwiceTwice() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         pair(a, b);
         PayloadId id = a.add(1, 1, 1_000, 5);
 
@@ -135,8 +135,8 @@ class PeerStreamsTest {
 
     @Test
     void skipsWhatIsNoLongerThere() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         pair(a, b);
         PayloadId gone = new PayloadId(1, 1, 1);
         PayloadId there = a.add(1, 2, 1_000, 5);
@@ -153,8 +153,8 @@ class PeerStreamsTest {
 
     @Test
     void failsAPullOfANonPeerAtOnceAndASlowOneInTime() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         pair(a, b);
         PayloadId id = a.add(1, 1, 1_000, 5);
         assertThatThrownBy(() -> b.streams.pull(9, id, TEN_SECONDS).get())
@@ -176,8 +176,8 @@ class PeerStreamsTest {
 
     @Test
     void boundsThePullsUnderWay() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         pair(a, b);
         PayloadId id = a.add(1, 1, 1_000, 5);
         CountDownLatch gate = new CountDownLatch(1);
@@ -197,8 +197,8 @@ class PeerStreamsTest {
 
     @Test
     void announcesNowAndToWhoeverConnects() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         ShardLeader first = new ShardLeader(1, 5, 1);
         ShardLeader newer = new ShardLeader(1, 7, 1);
         ShardLeader other = new ShardLeader(2, 3, 1);
@@ -225,8 +225,8 @@ class PeerStreamsTest {
 
     @Test
     void saysThatItsDiskIsFullToWhoeverIsConnected() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         a.streams.sayFull(); // to nobody
         pair(a, b);
         assertThat(b.events).doesNotContain("full 1");
@@ -236,8 +236,8 @@ class PeerStreamsTest {
 
     @Test
     void saysHowLateItIsToWhoeverIsConnected() throws Exception {
-        TestBroker a = broker(1);
-        TestBroker b = broker(2);
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
         pair(a, b);
         a.streams.sayTime(1_800_000_000_123L, 1_700_000_000_456L);
         await().until(() -> b.events.contains("time 1 1800000000123 1700000000456"));
@@ -245,8 +245,8 @@ class PeerStreamsTest {
 
     @Test
     void closesWithPullsUnderWayAndLeavesNoThread() throws Exception {
-        TestBroker a = broker(31);
-        TestBroker b = broker(32);
+        TestPeer a = broker(31);
+        TestPeer b = broker(32);
         pair(a, b);
         PayloadId id = a.add(1, 1, 1_000, 5);
         CountDownLatch gate = new CountDownLatch(1);

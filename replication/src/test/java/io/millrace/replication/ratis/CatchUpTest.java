@@ -150,7 +150,7 @@ class CatchUpTest {
     @BeforeEach
     void start() throws IOException {
         for (int id = 1; id <= 3; id++) {
-            voters.add(TestCluster.newVoter(id));
+            voters.add(TestRaftGroup.newVoter(id));
         }
         for (RaftVoter voter : voters) {
             nodes.put(voter.brokerId(), new Node(voter, voters));
@@ -367,7 +367,7 @@ class CatchUpTest {
         append(30);
         int leaving = leader().voter.brokerId() % 3 + 1;
         Node leader = leaveBehind(leaving);
-        RaftVoter voter = TestCluster.newVoter(4);
+        RaftVoter voter = TestRaftGroup.newVoter(4);
         Node fresh = new Node(voter, List.of());
         nodes.put(4, fresh);
         List<RaftVoter> next = new ArrayList<>(voters);

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.replication.LogEnd;
 import io.millrace.replication.RaftVoter;
-import io.millrace.replication.ratis.TestCluster.Node;
+import io.millrace.replication.ratis.TestRaftGroup.Node;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,7 @@ final class ConfirmedMembersTest {
 
     @Test
     void theSameMembersAreWrittenDownByAMajorityOrNotAtAll() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node leader = cluster.awaitLeader();
             for (int i = 0; i < 3; i++) {
                 long before = leader.host.replicas(0).commitIndex();

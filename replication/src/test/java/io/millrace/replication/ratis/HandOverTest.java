@@ -27,17 +27,17 @@ class HandOverTest {
     @Seeds(2)
     void aShardHasALeaderWhateverComesOfIt(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             List<String> expected = new ArrayList<>();
             for (int round = 0; round < 25; round++) {
-                TestCluster.Node leader = cluster.awaitLeader();
+                TestRaftGroup.Node leader = cluster.awaitLeader();
                 String name = "e" + round;
                 if (cluster.propose(leader, name, 100)
                         .handle((done, failure) -> failure == null)
                         .get(20, TimeUnit.SECONDS)) {
                     expected.add(name);
                 }
-                TestCluster.Node next = cluster.node(leader.id % 3 + 1);
+                TestRaftGroup.Node next = cluster.node(leader.id % 3 + 1);
                 if (random.nextInt(4) == 0) {
                     cluster.stop(next.id);
                     next = cluster.start(next.id);
@@ -50,16 +50,16 @@ class HandOverTest {
             await().atMost(Duration.ofSeconds(60))
                     .untilAsserted(() -> assertThat(cluster.nodes())
                             .allSatisfy(node ->
-                                    assertThat(TestCluster.applied(node)).containsSubsequence(expected)));
+                                    assertThat(TestRaftGroup.applied(node)).containsSubsequence(expected)));
         }
     }
 
     @Test
     void aHandOverHasItsOwnTimeHoweverShortTheOneBeforeHad() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
-            TestCluster.Node first = cluster.awaitLeader();
-            TestCluster.Node second = cluster.node(first.id % 3 + 1);
-            TestCluster.Node third = cluster.node(second.id % 3 + 1);
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
+            TestRaftGroup.Node first = cluster.awaitLeader();
+            TestRaftGroup.Node second = cluster.node(first.id % 3 + 1);
+            TestRaftGroup.Node third = cluster.node(second.id % 3 + 1);
             first.host.transfer(0, second.voter, 2_000).get(20, TimeUnit.SECONDS);
             await().until(() -> cluster.awaitLeader().equals(second));
             second.host.transfer(0, first.voter, 2_000).get(20, TimeUnit.SECONDS);
@@ -80,14 +80,14 @@ class HandOverTest {
 
     @Test
     void aLeaderStepsDownWhileMembersChange() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
-            TestCluster.Node first = cluster.awaitLeader();
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
+            TestRaftGroup.Node first = cluster.awaitLeader();
             long term = first.log().leadership().term();
             List<RaftVoter> next = new ArrayList<>(cluster.voters());
-            next.add(TestCluster.newVoter(4)); // never there
+            next.add(TestRaftGroup.newVoter(4)); // never there
             var unused =
                     first.host.reconfigure(0, cluster.voters(), next, 60_000).exceptionally(failure -> null);
-            TestCluster.Node second = cluster.node(first.id % 3 + 1);
+            TestRaftGroup.Node second = cluster.node(first.id % 3 + 1);
             await().untilAsserted(() -> assertThat(first.host
                             .transfer(0, second.voter, 100)
                             .handle((done, failure) -> String.valueOf(failure))

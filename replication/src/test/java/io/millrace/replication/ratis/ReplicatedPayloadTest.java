@@ -7,7 +7,7 @@ import io.millrace.error.Effect;
 import io.millrace.error.FaultException;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ratis.LocalStreams.Fate;
-import io.millrace.replication.ratis.TestCluster.Node;
+import io.millrace.replication.ratis.TestRaftGroup.Node;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +31,7 @@ class ReplicatedPayloadTest {
     @TempDir
     Path directory;
 
-    private static void proposeAll(TestCluster cluster, Node leader, List<String> names) throws Exception {
+    private static void proposeAll(TestRaftGroup cluster, Node leader, List<String> names) throws Exception {
         List<CompletableFuture<Long>> results = new ArrayList<>();
         for (String each : names) {
             results.add(cluster.propose(leader, each, Math.floorMod(each.hashCode(), 5) * 30_000));
@@ -52,7 +52,7 @@ class ReplicatedPayloadTest {
     @ParameterizedTest
     @EnumSource(Fate.class)
     void everyReplicaAppliesTheSameWhateverHappensToAPush(Fate fate) throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node leader = cluster.awaitLeader();
             cluster.net.push = (from, to, id) -> id.raftIndex() % 2 == 0 ? fate : Fate.ARRIVES;
             List<String> names = names("e", 40);
@@ -69,7 +69,7 @@ class ReplicatedPayloadTest {
         System.out.println("mix of fates, seed " + seed);
         SplittableRandom random = new SplittableRandom(seed);
         Fate[] all = Fate.values();
-        TestCluster cluster = new TestCluster(directory, 3);
+        TestRaftGroup cluster = new TestRaftGroup(directory, 3);
         try (cluster) {
             Node leader = cluster.awaitLeader();
             cluster.net.push = (from, to, id) -> {
@@ -90,7 +90,7 @@ class ReplicatedPayloadTest {
     @Test
     @FullStage
     void aReplicaThatWasDownPullsWhatItMissed() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node leader = cluster.awaitLeader();
             List<String> names = new ArrayList<>(names("a", 10));
             proposeAll(cluster, leader, names);
@@ -107,7 +107,7 @@ class ReplicatedPayloadTest {
 
     @Test
     void anotherLeadsWhenTheLeaderGoesAndNothingAcknowledgedIsLost() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             List<String> names = new ArrayList<>();
             for (int round = 0; round < 3; round++) {
                 Node leader = cluster.awaitLeader();
@@ -127,7 +127,7 @@ class ReplicatedPayloadTest {
 
     @Test
     void aPayloadThatDiedWithItsLeaderDoesNotBlockTheOthers() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node leader = cluster.awaitLeader();
             List<String> names = names("a", 5);
             proposeAll(cluster, leader, names);
@@ -160,7 +160,7 @@ class ReplicatedPayloadTest {
     @Test
     @FullStage
     void aPayloadThatASilentLeaderKeepsIsGivenUpAndComesWhenItSpeaksAgain() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node leader = cluster.awaitLeader();
             List<String> names = names("a", 5);
             proposeAll(cluster, leader, names);
@@ -174,7 +174,7 @@ class ReplicatedPayloadTest {
             cluster.net.push = (from, to, id) -> Fate.ARRIVES;
             cluster.net.link = (from, to) -> true;
             Node next = proposeUntilTaken(cluster, "after");
-            List<String> all = TestCluster.applied(next);
+            List<String> all = TestRaftGroup.applied(next);
             assertThat(all).startsWith(names.toArray(String[]::new)).endsWith("after");
             cluster.awaitEqual(all);
             assertThat(cluster.failStops).isEmpty();
@@ -182,7 +182,7 @@ class ReplicatedPayloadTest {
     }
 
     /** Whoever led may be about to learn that it does not. */
-    private static Node proposeUntilTaken(TestCluster cluster, String name) {
+    private static Node proposeUntilTaken(TestRaftGroup cluster, String name) {
         AtomicReference<@Nullable Node> taken = new AtomicReference<>();
         await().atMost(Duration.ofSeconds(60)).until(() -> {
             Node leader = cluster.awaitLeader();
@@ -206,7 +206,7 @@ class ReplicatedPayloadTest {
     @Test
     @FullStage
     void aFollowerOfADeadLeaderStandsAtOnce() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node leader = cluster.awaitLeader();
             List<String> names = names("a", 5);
             proposeAll(cluster, leader, names);
@@ -223,7 +223,7 @@ class ReplicatedPayloadTest {
     @Test
     @FullStage
     void leadershipIsHandedOver() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node leader = cluster.awaitLeader();
             proposeAll(cluster, leader, names("a", 5));
             RaftVoter to = cluster.voters().get(leader.id % 3);
@@ -238,7 +238,7 @@ class ReplicatedPayloadTest {
     @Test
     @FullStage
     void aFailedHandOverHoldsNothingUp() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node first = cluster.awaitLeader();
             proposeAll(cluster, first, names("a", 5));
             int dead = first.id % 3 + 1;
@@ -251,7 +251,7 @@ class ReplicatedPayloadTest {
                 assertThat(transfer).isCompletedExceptionally();
             }
             Node last = proposeUntilTaken(cluster, "after");
-            assertThat(TestCluster.applied(last)).contains("a4", "after");
+            assertThat(TestRaftGroup.applied(last)).contains("a4", "after");
             assertThat(cluster.failStops).isEmpty();
         }
     }
@@ -259,7 +259,7 @@ class ReplicatedPayloadTest {
     @Test
     @FullStage
     void aNewReplicaIsAddedAndAnOldOneLeaves() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             Node leader = cluster.awaitLeader();
             List<String> names = new ArrayList<>(names("a", 30));
             proposeAll(cluster, leader, names);

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.io.TempDir;
 class UnwritableTermTest {
     @Test
     void aReplicaThatCannotStoreItsTermStops(@TempDir Path directory) throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
-            TestCluster.Node first = cluster.awaitLeader();
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
+            TestRaftGroup.Node first = cluster.awaitLeader();
             cluster.propose(first, "a", 100).get(20, TimeUnit.SECONDS);
-            TestCluster.Node second = cluster.node(first.id % 3 + 1);
-            TestCluster.Node third = cluster.node(second.id % 3 + 1);
+            TestRaftGroup.Node second = cluster.node(first.id % 3 + 1);
+            TestRaftGroup.Node third = cluster.node(second.id % 3 + 1);
             // Ratis writes a new term file under this name first. The directory makes that fail, as a full disk does.
             Path current = third.path
                     .resolve("raft")

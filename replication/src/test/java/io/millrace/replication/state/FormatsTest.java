@@ -271,10 +271,10 @@ class FormatsTest {
         return all;
     }
 
+    @SuppressWarnings("try")
     private static Map<String, byte[]> golden(int version) throws IOException {
         Map<String, byte[]> all = new TreeMap<>();
         try (InputStream in = FormatsTest.class.getResourceAsStream("/golden/v" + version + "/state.txt")) {
-            assertThat(in).isNotNull();
             for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).split("\n")) {
                 String[] parts = line.strip().split(" ");
                 all.put(parts[0], HexFormat.of().parseHex(parts[1]));

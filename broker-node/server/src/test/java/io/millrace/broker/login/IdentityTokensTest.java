@@ -23,7 +23,7 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.millrace.broker.config.BrokerConfig;
-import io.millrace.broker.tls.TestCertificates;
+import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.tls.Identity;

@@ -2,8 +2,8 @@ package io.millrace.broker.start;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.broker.TestBroker;
 import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.frontend.OpenPort;
 import java.nio.file.Path;
 import java.util.List;

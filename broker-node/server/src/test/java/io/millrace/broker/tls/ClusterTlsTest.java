@@ -2,7 +2,8 @@ package io.millrace.broker.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.broker.TestCluster;
+import io.millrace.broker.fixture.TestCertificates;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;

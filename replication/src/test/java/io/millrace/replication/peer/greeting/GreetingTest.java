@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.replication.peer.PeerLimits;
-import io.millrace.replication.peer.TestBroker;
+import io.millrace.replication.peer.TestPeer;
 import io.millrace.replication.peer.frame.FrameHeader;
 import io.millrace.replication.peer.frame.FrameKind;
 import io.millrace.replication.peer.payload.PayloadId;
@@ -34,14 +34,14 @@ import org.junit.jupiter.api.Timeout;
 /** Who is let in, and what becomes of strangers. */
 @Timeout(60)
 class GreetingTest {
-    private static final Hello GOOD = new Hello(TestBroker.CLUSTER, 2, 1, 1);
+    private static final Hello GOOD = new Hello(TestPeer.CLUSTER, 2, 1, 1);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
-    private TestBroker broker;
+    private TestPeer broker;
 
     @BeforeEach
     void open() throws IOException {
-        broker = new TestBroker(1);
+        broker = new TestPeer(1);
         opened.add(broker);
     }
 
@@ -52,8 +52,8 @@ class GreetingTest {
         }
     }
 
-    private TestBroker other(int id, int incarnation) throws IOException {
-        TestBroker other = new TestBroker(id, incarnation, PeerLimits.standard(), TestBroker.TIMES, 0);
+    private TestPeer other(int id, int incarnation) throws IOException {
+        TestPeer other = new TestPeer(id, incarnation, PeerLimits.standard(), TestPeer.TIMES, 0);
         opened.add(other);
         return other;
     }
@@ -99,7 +99,7 @@ class GreetingTest {
     }
 
     private void assertServes() throws IOException {
-        TestBroker friend = other(9, 1);
+        TestPeer friend = other(9, 1);
         friend.connectTo(broker);
         await().until(() -> friend.streams.connected().contains(1));
     }
@@ -109,9 +109,9 @@ class GreetingTest {
     @Test
     void refusesWithACause() throws Exception {
         assertThat(refusal(new Hello(new UUID(9, 9), 2, 1, 1))).isEqualTo(HelloRefusal.WRONG_CLUSTER);
-        assertThat(refusal(new Hello(TestBroker.CLUSTER, 2, 1, 7))).isEqualTo(HelloRefusal.WRONG_BROKER);
-        assertThat(refusal(new Hello(TestBroker.CLUSTER, 1, 1, 1))).isEqualTo(HelloRefusal.SELF);
-        broker.streams.connectTo(Map.of(2, new PeerAddress(TestBroker.HOST, 1, 77)));
+        assertThat(refusal(new Hello(TestPeer.CLUSTER, 2, 1, 7))).isEqualTo(HelloRefusal.WRONG_BROKER);
+        assertThat(refusal(new Hello(TestPeer.CLUSTER, 1, 1, 1))).isEqualTo(HelloRefusal.SELF);
+        broker.streams.connectTo(Map.of(2, new PeerAddress(TestPeer.HOST, 1, 77)));
         assertThat(refusal(GOOD)).isEqualTo(HelloRefusal.WRONG_INCARNATION);
         assertThat(broker.streams.refusals())
                 .containsOnly(
@@ -211,14 +211,14 @@ class GreetingTest {
 
     @Test
     void showsWhyAPeerIsNotReached() throws Exception {
-        TestBroker other = other(2, 5);
+        TestPeer other = other(2, 5);
         int port = other.streams.port();
 
-        broker.streams.connectTo(Map.of(3, TestBroker.at(port)));
+        broker.streams.connectTo(Map.of(3, TestPeer.at(port)));
         await().until(() -> refusalOf(3) == HelloRefusal.WRONG_BROKER);
-        broker.streams.connectTo(Map.of(2, new PeerAddress(TestBroker.HOST, port, 4)));
+        broker.streams.connectTo(Map.of(2, new PeerAddress(TestPeer.HOST, port, 4)));
         await().until(() -> refusalOf(2) == HelloRefusal.WRONG_INCARNATION);
-        broker.streams.connectTo(Map.of(2, new PeerAddress(TestBroker.HOST, port, 5)));
+        broker.streams.connectTo(Map.of(2, new PeerAddress(TestPeer.HOST, port, 5)));
         await().until(() -> broker.streams.connected().contains(2));
 
         // The greeting of a link that was replaced may come late, and end the stream once.
@@ -232,11 +232,11 @@ class GreetingTest {
 
     @Test
     void endsTheStreamOfADiskThatIsNoLongerThePeers() throws Exception {
-        TestBroker old = other(2, 5);
+        TestPeer old = other(2, 5);
         old.connectTo(broker);
         await().until(() -> old.streams.connected().contains(1));
 
-        broker.streams.connectTo(Map.of(2, new PeerAddress(TestBroker.HOST, old.streams.port(), 6)));
+        broker.streams.connectTo(Map.of(2, new PeerAddress(TestPeer.HOST, old.streams.port(), 6)));
 
         await().until(() -> old.status(1).refusal() == HelloRefusal.WRONG_INCARNATION);
         assertThat(old.streams.connected()).isEmpty();
@@ -245,7 +245,7 @@ class GreetingTest {
 
     @Test
     void endsTheStreamOfARemovedBroker() throws Exception {
-        TestBroker removed = other(2, 5);
+        TestPeer removed = other(2, 5);
         removed.connectTo(broker);
         await().until(() -> removed.streams.connected().contains(1));
 

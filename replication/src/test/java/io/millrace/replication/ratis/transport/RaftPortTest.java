@@ -8,7 +8,7 @@ import io.millrace.replication.RaftVoter;
 import io.millrace.replication.call.CallRefusedException;
 import io.millrace.replication.call.CallTransport;
 import io.millrace.replication.net.Wire;
-import io.millrace.replication.ratis.TestCluster;
+import io.millrace.replication.ratis.TestRaftGroup;
 import io.millrace.replication.ratis.TestShard;
 import io.millrace.replication.ratis.recovery.RaftDirectory;
 import java.io.IOException;
@@ -34,8 +34,8 @@ class RaftPortTest {
     /** A broker that lost its disk listens where its earlier life did, and must not answer for it. */
     @Test
     void refusesWhatIsMeantForAnotherPeer() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
-            TestCluster.Node leader = cluster.awaitLeader();
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
+            TestRaftGroup.Node leader = cluster.awaitLeader();
             assertThat(refusal(leader, RaftCall.VOTE.number, vote(leader, 77)))
                     .contains("is addressed to")
                     .contains("not");
@@ -44,15 +44,15 @@ class RaftPortTest {
 
     @Test
     void takesNothingForAGroupThatIsClosedAndTheOthersGoOn() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
-            TestCluster.Node leader = cluster.awaitLeader();
-            TestCluster.Node leaving = cluster.node(leader.id % 3 + 1);
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
+            TestRaftGroup.Node leader = cluster.awaitLeader();
+            TestRaftGroup.Node leaving = cluster.node(leader.id % 3 + 1);
             leaving.log().close();
             assertThat(refusal(leaving, RaftCall.VOTE.number, vote(leaving, leaving.voter.incarnation())))
                     .contains("the replica is closed");
             assertThat(cluster.propose(leader, "without it", 100).get(20, TimeUnit.SECONDS))
                     .isNotNull();
-            assertThat(TestCluster.applied(leaving)).isEmpty();
+            assertThat(TestRaftGroup.applied(leaving)).isEmpty();
         }
     }
 
@@ -94,8 +94,8 @@ class RaftPortTest {
 
     @Test
     void refusesWhatIsNoRaftMessage() throws Exception {
-        try (TestCluster cluster = new TestCluster(directory, 3)) {
-            TestCluster.Node leader = cluster.awaitLeader();
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
+            TestRaftGroup.Node leader = cluster.awaitLeader();
             assertThat(refusal(leader, RaftCall.APPEND.number, new byte[] {1, 2, 3}))
                     .contains("not a Raft message");
             assertThat(refusal(leader, 99, new byte[0])).contains("unknown request type 99");
@@ -113,7 +113,7 @@ class RaftPortTest {
         }
     }
 
-    private static byte[] vote(TestCluster.Node broker, int incarnation) {
+    private static byte[] vote(TestRaftGroup.Node broker, int incarnation) {
         return RequestVoteRequestProto.newBuilder()
                 .setServerRequest(RaftRpcRequestProto.newBuilder()
                         .setReplyId(RaftPeerId.valueOf(RaftVoter.peerId(broker.id, incarnation))
@@ -125,7 +125,7 @@ class RaftPortTest {
                 .toByteArray();
     }
 
-    private static String refusal(TestCluster.Node broker, int kind, byte[] request) throws IOException {
+    private static String refusal(TestRaftGroup.Node broker, int kind, byte[] request) throws IOException {
         try (CallTransport calls =
                 CallTransport.start("test", "127.0.0.1", 0, Wire.PLAIN, (any, nothing) -> new CompletableFuture<>())) {
             ExecutionException failure = catchThrowableOfType(

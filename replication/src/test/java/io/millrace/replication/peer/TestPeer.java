@@ -24,7 +24,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** A broker of a test: payloads in memory, and all that its streams told it. */
-public final class TestBroker implements PeerListener, AutoCloseable {
+public final class TestPeer implements PeerListener, AutoCloseable {
     public static final UUID CLUSTER = new UUID(1, 2);
     public static final String HOST = "127.0.0.1";
 
@@ -52,11 +52,11 @@ public final class TestBroker implements PeerListener, AutoCloseable {
     volatile @Nullable CountDownLatch copyGate;
     public final NettyPeerStreams streams;
 
-    public TestBroker(int id) throws IOException {
+    public TestPeer(int id) throws IOException {
         this(id, 1, PeerLimits.standard(), TIMES, 0);
     }
 
-    public TestBroker(int id, int incarnation, PeerLimits limits, PeerTimes times, int port) throws IOException {
+    public TestPeer(int id, int incarnation, PeerLimits limits, PeerTimes times, int port) throws IOException {
         this.id = id;
         this.streams =
                 NettyPeerStreams.start(new PeerConfig(CLUSTER, id, incarnation, HOST, port, limits, times), this);
@@ -86,9 +86,9 @@ public final class TestBroker implements PeerListener, AutoCloseable {
         return new PeerAddress(HOST, port, PeerAddress.ANY_INCARNATION);
     }
 
-    public void connectTo(TestBroker... others) {
+    public void connectTo(TestPeer... others) {
         Map<Integer, PeerAddress> peers = new HashMap<>();
-        for (TestBroker other : others) {
+        for (TestPeer other : others) {
             peers.put(other.id, other.address());
         }
         streams.connectTo(peers);

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Brokers with one shard each of the same group, in one process; payload goes over {@link LocalStreams}, headers over the one that brokers use. */
-public final class TestCluster implements AutoCloseable {
+public final class TestRaftGroup implements AutoCloseable {
     final LocalStreams.Net net = new LocalStreams.Net();
     final List<String> failStops = new CopyOnWriteArrayList<>();
     final AtomicInteger reopened = new AtomicInteger();
@@ -146,7 +146,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    public TestCluster(Path directory, int count) throws IOException {
+    public TestRaftGroup(Path directory, int count) throws IOException {
         this.directory = directory;
         for (int id = 1; id <= count; id++) {
             voters.add(newVoter(id));

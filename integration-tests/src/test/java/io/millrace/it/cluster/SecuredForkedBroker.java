@@ -20,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A secured broker with all three listeners in a process of its own, and its administrator. Used by one test thread. */
-public final class SecuredBroker implements AutoCloseable {
+public final class SecuredForkedBroker implements AutoCloseable {
     private final Path directory;
     private final ForkedBroker broker;
     private final MillraceClient admin;
@@ -45,12 +45,12 @@ public final class SecuredBroker implements AutoCloseable {
         }
     }
 
-    public SecuredBroker(Path directory) throws IOException {
+    public SecuredForkedBroker(Path directory) throws IOException {
         this(directory, ForkedBroker.in(directory));
     }
 
     /** @param builder of a broker in the same directory */
-    public SecuredBroker(Path directory, ForkedBroker.Builder builder) throws IOException {
+    public SecuredForkedBroker(Path directory, ForkedBroker.Builder builder) throws IOException {
         this.directory = directory;
         run(List.of(
                 "cert",
