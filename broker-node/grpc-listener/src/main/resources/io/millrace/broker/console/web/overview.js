@@ -7,9 +7,9 @@ import { byteRate, count, duration, percent, plural, rate } from './format.js';
 /** What to do about a problem, by what its sentence says. */
 const ADVICE = [
   [/not formed|not registered/, 'This is normal while brokers are starting. Otherwise, check that all brokers are running and can reach each other.'],
-  [/does not answer/, 'Check the host and restart the broker. It catches up automatically.'],
+  [/is not responding/, 'Check the host and restart the broker. It catches up automatically.'],
   [/has no leader/, 'Its partitions are unavailable until a majority of its replicas are online. Start the missing brokers.'],
-  [/out of use/, 'In a cluster, the replica is rebuilt automatically from other brokers. On a standalone broker, restore a backup.'],
+  [/is quarantined/, 'In a cluster, the replica is rebuilt automatically from other brokers. On a standalone broker, restore a backup.'],
   [/entries behind/, 'The replica catches up automatically. If the lag does not decrease, its disk or network is too slow.'],
   [/damaged/, 'The data is repaired from another replica, if one exists. If corruption keeps occurring, replace the disk.'],
   [/cop(y|ied|ies)/, 'The copy continues automatically. If the same error persists, check the log of that broker.'],
