@@ -187,7 +187,7 @@ if wanted 8; then
   title "8. An open broker has no users"
   secured_port=$PORT secured_http=$HTTP
   start open
-  refuses "millrace user create" "open has no users" ./millrace user create eve --admin --password-file "$OUT/password" --bootstrap "localhost:$PORT"
+  refuses "millrace user create" "not secured has no users" ./millrace user create eve --admin --password-file "$OUT/password" --bootstrap "localhost:$PORT"
   PORT=$secured_port HTTP=$secured_http
 fi
 

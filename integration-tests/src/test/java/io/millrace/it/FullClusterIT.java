@@ -111,7 +111,7 @@ class FullClusterIT {
             int broker = id;
             await().atMost(Duration.ofSeconds(60))
                     .failFast("broker " + broker + " ended", () -> !cluster.isAlive(broker))
-                    .until(() -> cluster.logTail(broker).contains("The start continues when there is space"));
+                    .until(() -> cluster.logTail(broker).contains("Startup continues when space is available"));
         }
     }
 
@@ -137,7 +137,8 @@ class FullClusterIT {
 
     private static List<String> errors(Path log) throws IOException {
         try (Stream<String> lines = Files.lines(log)) {
-            return lines.filter(line -> line.contains(" ERROR ") || line.contains("opened again"))
+            return lines.filter(line ->
+                            line.contains(" ERROR ") || line.matches("(?i).*reopen(ing|ed)? (shard|the replica).*"))
                     .toList();
         }
     }

@@ -147,7 +147,7 @@ class TlsIT {
     }
 
     private static int changesSeen(ForkedCluster cluster, int broker) throws IOException {
-        return Files.readString(cluster.log(broker)).split("New connections use the changed", -1).length - 1;
+        return Files.readString(cluster.log(broker)).split("Reloaded the certificate", -1).length - 1;
     }
 
     private void restart(ForkedCluster cluster, Workload load) {

@@ -119,7 +119,8 @@ final class QueueRightsTest {
             Queues queues = ops.queues();
             QueueSettings settings = queues.describe("wages").queue().settings();
             QueueSettings expiring = settings.withLimits(new QueueLimits(Duration.ofMillis(1), 0, 0, false));
-            assertThatThrownBy(() -> queues.alter("wages", expiring)).hasMessageContaining("lacks the right READ");
+            assertThatThrownBy(() -> queues.alter("wages", expiring))
+                    .hasMessageContaining("does not have the READ permission");
             assertThat(queues.alter("wages", settings.withPaused(true))
                             .settings()
                             .paused())

@@ -104,7 +104,7 @@ final class LoginTest {
         var unused = secured.access().createUser("liz", "mlr_is my password", List.of(), false);
         assertThat(topics(secured.client("PLAIN", "liz", "mlr_is my password"))).isEmpty();
         assertThatThrownBy(() -> secured.access().changePassword("liz", secured.token("liz")))
-                .hasMessageContaining("the form of a token");
+                .hasMessageContaining("the format of a token");
     }
 
     @Test

@@ -59,7 +59,7 @@ public final class Broker implements RunningBroker {
         firstLogin = listeners.firstLogin(host);
         new OpenWarning(config, host.tls().level(), host.tls().isOn(), listeners.ports()).start(core.timers());
         LOG.info(
-                "Broker {} of cluster {} serves on {}:{} (http {}), shards {}, data in {}",
+                "Started broker {} of cluster {} on {}:{} (http {}), shards {}, data directory {}",
                 config.cluster().brokerId(),
                 clusterId(),
                 host(),
@@ -89,7 +89,7 @@ public final class Broker implements RunningBroker {
     }
 
     private void stopRefused(Fault fault) {
-        LOG.error("The cluster does not take this broker: {}", fault.message());
+        LOG.error("Stopping because the cluster rejected this broker: {}", fault.message());
         new NamedThreads("refused").newThread(this::close).start();
     }
 

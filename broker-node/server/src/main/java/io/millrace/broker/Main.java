@@ -23,10 +23,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** The broker's process. Only this class uses the real clock, randomness and exit. */
-@Command(
-        name = "millrace-broker",
-        description = "Runs and inspects a Millrace broker.",
-        mixinStandardHelpOptions = true)
+@Command(name = "millrace-broker", description = "Run or inspect a Millrace broker.", mixinStandardHelpOptions = true)
 public final class Main {
     private Main() {}
 

@@ -141,6 +141,6 @@ final class CertificateLoginTest {
                         .createToken(CreateTokenRequest.newBuilder()
                                 .setUser("billing")
                                 .build()))
-                .withMessageContaining("login method password");
+                .withMessageContaining("login method 'password'");
     }
 }

@@ -146,7 +146,7 @@ final class ClusterLifeTest {
             assertThat(cluster.leader(other, topic, 0)).isNotEqualTo(leader).isPositive();
             produce(cluster, other, topic, "b");
             assertThat(cluster.describe(other).getProblemsList())
-                    .anyMatch(problem -> problem.contains("Broker " + leader + " does not answer"));
+                    .anyMatch(problem -> problem.contains("Broker " + leader + " is not responding"));
             // Metadata goes on too.
             TopicDescription second = cluster.broker(other).createTopic("second", 1);
             produce(cluster, other, second, "c");
@@ -239,7 +239,8 @@ final class ClusterLifeTest {
             assertThat(cluster.describe(3).getClusterId())
                     .isEqualTo(cluster.describe(1).getClusterId());
             assertThat(cluster.describe(3).getProblemsList())
-                    .anyMatch(problem -> problem.matches("Broker 3 has no replica of shard \\d, but should.*"));
+                    .anyMatch(problem ->
+                            problem.matches("Shard \\d is assigned to broker 3, which has no replica of it.*"));
             // It serves as a way in: metadata goes through it, and it knows the leaders.
             cluster.broker(3).createTopic("more", 1);
             assertThat(read(cluster, 3, topic)).containsExactly("a");

@@ -69,7 +69,7 @@ final class FinalizationTest {
             cluster.stop(3);
             assertThatExceptionOfType(StatusRuntimeException.class)
                     .isThrownBy(() -> finish(cluster, 1))
-                    .withMessageContaining("Broker 3 does not answer");
+                    .withMessageContaining("Broker 3 is not responding");
         }
     }
 

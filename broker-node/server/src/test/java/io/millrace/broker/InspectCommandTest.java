@@ -111,6 +111,6 @@ final class InspectCommandTest {
     void saysWhenItIsNoDataDirectory() {
         Run run = inspect();
         assertThat(run.exitCode()).isEqualTo(6);
-        assertThat(run.text()).contains("no data directory");
+        assertThat(run.text()).contains("not a broker data directory");
     }
 }

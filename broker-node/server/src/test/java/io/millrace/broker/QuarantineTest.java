@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A data shard whose files are damaged is out of use, the rest serves, and whoever looks is told. */
+/** A data shard whose files are damaged is quarantined, the rest serves, and whoever looks is told. */
 final class QuarantineTest {
     @TempDir
     Path directory;
@@ -23,7 +23,7 @@ final class QuarantineTest {
             assertThat(broker.metrics())
                     .contains("millrace_shard_quarantined{shard=\"1\"} 0.0")
                     .contains("millrace_shard_quarantined{shard=\"2\"} 0.0");
-            assertThat(status(broker).getProblemsList()).noneMatch(problem -> problem.contains("out of use"));
+            assertThat(status(broker).getProblemsList()).noneMatch(problem -> problem.contains("quarantined"));
         }
         Files.writeString(ShardPaths.of(directory, 1).index().resolve("CURRENT"), "no manifest");
         try (TestBroker broker = TestBroker.start(directory)) {
@@ -37,8 +37,8 @@ final class QuarantineTest {
                     .doesNotContain("shard/1 has no ready leader");
             DescribeClusterResponse status = status(broker);
             assertThat(status.getProblemsList())
-                    .anyMatch(problem -> problem.startsWith("Shard 1 is out of use: "))
-                    .noneMatch(problem -> problem.startsWith("Shard 2 is out of use"));
+                    .anyMatch(problem -> problem.startsWith("Shard 1 is quarantined: "))
+                    .noneMatch(problem -> problem.startsWith("Shard 2 is quarantined"));
             assertThat(status.getShardsList())
                     .filteredOn(shard -> !shard.getReplicas(0).getProblem().isEmpty())
                     .singleElement()

@@ -149,7 +149,7 @@ final class RefillTest {
         Files.move(root.resolve("shards/1"), directory.resolve("lost"));
         try (TestBroker broker = TestBroker.start(root)) {
             assertThat(Objects.requireNonNull(broker.broker.shards()).quarantined())
-                    .hasEntrySatisfying(1, why -> assertThat(why).contains("directory of the replica is gone"));
+                    .hasEntrySatisfying(1, why -> assertThat(why).contains("directory of the replica is missing"));
         }
     }
 
@@ -186,8 +186,8 @@ final class RefillTest {
                 Awaitility.await("it is left alone")
                         .atMost(LONG)
                         .untilAsserted(() -> assertThat(cluster.describe(1).getProblemsList())
-                                .anyMatch(problem -> problem.startsWith("Shard 1 is out of use on broker 3")
-                                        && problem.contains("left alone for 10 minutes")));
+                                .anyMatch(problem -> problem.startsWith("Shard 1 is quarantined on broker 3")
+                                        && problem.contains("at most once every 10 minutes")));
                 PlacementTest.awaitMore(writer);
                 assertThat(cluster.describe(1).getMovesList()).isEmpty();
 

@@ -40,7 +40,8 @@ final class ReopenedReplicaTest {
             closeByRaft(cluster.broker(closed), shard);
             cluster.stop(stopped);
             Awaitility.await("a majority takes records").atMost(PATIENCE).until(() -> takes(cluster, leader));
-            assertThat(cluster.describe(leader).getProblemsList()).noneMatch(problem -> problem.contains("out of use"));
+            assertThat(cluster.describe(leader).getProblemsList())
+                    .noneMatch(problem -> problem.contains("quarantined"));
         }
     }
 

@@ -213,7 +213,8 @@ final class ShardCopyTest {
                 Awaitility.await("the copy is told")
                         .atMost(LONG)
                         .until(() -> cluster.describe(1).getProblemsList().stream()
-                                .anyMatch(problem -> problem.contains("Shard 1 on broker 3 is copied from broker")));
+                                .anyMatch(problem ->
+                                        problem.contains("Shard 1 on broker 3 is being copied from broker")));
                 cluster.stop(3);
                 assertThat(names(incoming)).hasSizeGreaterThanOrEqualTo(3);
                 cluster.start(3);

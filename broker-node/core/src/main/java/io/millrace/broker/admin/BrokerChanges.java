@@ -63,8 +63,8 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
             throw Fault.of(
                             ErrorCode.REPLICATION_UNSUPPORTED,
                             resource(broker),
-                            "No other broker can take the replicas of shards " + homeless
-                                    + ": each has a replica of them, or is drained. Start another broker first.")
+                            "No other broker can receive the replicas of shards " + homeless
+                                    + ": every other broker already has a replica of them or is drained. Start another broker first.")
                     .asException();
         }
         ClusterImage image = metadata.brokers().setState(broker, BrokerEntry.State.DRAINING);
@@ -85,7 +85,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
                             resource(successor),
-                            "A broker is replaced by another one that is active.")
+                            "The replacement must be a different broker that is active.")
                     .asException();
         }
         List<Move> moves =
@@ -112,7 +112,8 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
         }
         for (ShardEntry shard : metadata.image().shards().values()) {
             if (shard.replicas().contains(broker)) {
-                throw notEmpty(broker, "Shard " + shard.id() + " is to have a replica there. Drain the broker first.");
+                throw notEmpty(
+                        broker, "Shard " + shard.id() + " is still assigned to this broker. Drain the broker first.");
             }
         }
         checkThatItIsNoMember(broker);
@@ -141,8 +142,9 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
                             resource(broker),
-                            "Broker " + broker + " still uses a certificate that would be revoked. Copy the new one to"
-                                    + " its machine, wait 10 seconds, and try again.")
+                            "Broker " + broker
+                                    + " still uses a certificate that would be revoked. Copy the new certificate to its machine, wait"
+                                    + " 10 seconds, and try again.")
                     .asException();
         }
         metadata.brokers().revokeCertificates(broker, sinceMillis);
@@ -162,7 +164,8 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
                             .anyMatch(member -> member.seat().brokerId() == broker)) {
                         throw notEmpty(
                                 broker,
-                                "Shard " + replica.shard() + " still has a replica there. Wait until it has moved.");
+                                "Shard " + replica.shard()
+                                        + " still has a replica on this broker. Wait until the replica has moved.");
                     }
                     clear.add(replica.shard());
                 }
@@ -173,8 +176,8 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
                 throw Fault.of(
                                 ErrorCode.SHARD_UNAVAILABLE,
                                 "shard/" + shard,
-                                "It has no leader that could say that broker " + broker
-                                        + " has no replica of it. Try again.")
+                                "The shard has no leader to confirm that broker " + broker
+                                        + " holds no replica of it. Try again.")
                         .asException();
             }
         }
@@ -207,8 +210,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
                             ErrorCode.UNKNOWN_BROKER,
                             resource(broker),
                             "Broker " + broker
-                                    + " is not in the cluster. Start it with cluster.seeds of this cluster: it joins by"
-                                    + " itself.")
+                                    + " is not in the cluster. Start it with the cluster.seeds of this cluster, and it joins automatically.")
                     .asException();
         }
         return entry;
@@ -222,7 +224,8 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
                             resource(broker),
                             entry.peer() == null
                                     ? "The broker is standalone."
-                                    : "Broker " + broker + " was removed from the cluster, for good.")
+                                    : "Broker " + broker
+                                            + " was removed from the cluster, and its ID cannot be reused.")
                     .asException();
         }
         return entry;

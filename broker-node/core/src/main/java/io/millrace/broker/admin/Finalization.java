@@ -46,8 +46,8 @@ public record Finalization(MetadataShard metadata, ClusterHealth health) {
                                 ErrorCode.INVALID_REQUEST,
                                 "broker/" + broker.id(),
                                 "Broker " + broker.id()
-                                        + " does not answer, and may be of an older release. Start it, or"
-                                        + " take it out of the cluster first.")
+                                        + " is not responding and may be running an older release. Start it, or remove it from the cluster"
+                                        + " first.")
                         .asException();
             }
             common = Math.min(common, status.build().formats());

@@ -37,8 +37,9 @@ final class CheckedText {
             throw Fault.of(
                             ErrorCode.NEWER_FORMAT,
                             file,
-                            "The data directory has format " + format + "; this Millrace reads up to " + newestFormat
-                                    + ". Start a newer Millrace on it.")
+                            "The data directory has format " + format
+                                    + ", but this version of Millrace supports formats up to " + newestFormat
+                                    + ". Use a newer version.")
                     .asException();
         }
         int crcLine = text.lastIndexOf("crc=");
@@ -52,8 +53,8 @@ final class CheckedText {
         return Fault.of(
                         ErrorCode.DAMAGED_DIRECTORY,
                         file,
-                        "The file does not hold what was written: its checksum or a line is wrong. Restore it from a"
-                                + " backup; it is a few lines of text.")
+                        "The file is corrupt: it has a wrong checksum or an invalid line. Restore this small text file"
+                                + " from a backup.")
                 .asException();
     }
 

@@ -119,9 +119,8 @@ public final class DataDirectory implements AutoCloseable {
                     Fault.of(
                             ErrorCode.DIRECTORY_NOT_WRITABLE,
                             root.toString(),
-                            "The data directory cannot be made or written (" + e
-                                    + "). Give the user that runs the broker"
-                                    + " write access, or choose another one (--data)."),
+                            "Cannot create or write to the data directory (" + e
+                                    + "). Grant write access to the user that runs the broker, or choose another directory (--data)."),
                     e);
         } catch (RuntimeException e) {
             closeQuietly(channel, e);
@@ -139,7 +138,7 @@ public final class DataDirectory implements AutoCloseable {
                     Fault.of(
                             ErrorCode.DAMAGED_DIRECTORY,
                             file.toString(),
-                            "This is no data directory of a broker, or its identity cannot be read: " + e),
+                            "This is not a broker data directory, or its identity file cannot be read: " + e),
                     e);
         }
     }
@@ -158,8 +157,9 @@ public final class DataDirectory implements AutoCloseable {
             throw Fault.of(
                             ErrorCode.DIRECTORY_LOCKED,
                             root.toString(),
-                            "Another process" + (owner.isEmpty() ? "" : " (pid " + owner + ")")
-                                    + " uses the data directory. Stop it, or choose another directory (--data).")
+                            "The data directory is locked by another process"
+                                    + (owner.isEmpty() ? "" : " (pid " + owner + ")")
+                                    + ". Stop that process, or choose another directory (--data).")
                     .asException();
         }
         return lock;
@@ -194,11 +194,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         Identity found = Identity.parse(Files.readString(file), file.toString()).in(formation);
         if (clusterId != null && !found.clusterId().equals(clusterId)) {
-            throw wrong(
-                    root,
-                    "cluster " + found.clusterId(),
-                    "cluster " + clusterId,
-                    "Correct cluster.id, or leave it out");
+            throw wrong(root, "cluster " + found.clusterId(), "cluster " + clusterId, "Correct or remove cluster.id");
         }
         if (found.brokerId() != brokerId) {
             throw wrong(root, "broker " + found.brokerId(), "broker " + brokerId, "Correct cluster.broker-id");
@@ -210,8 +206,8 @@ public final class DataDirectory implements AutoCloseable {
         return Fault.of(
                         ErrorCode.WRONG_CLUSTER,
                         root.toString(),
-                        "The data directory belongs to " + found + "; the configuration says " + wanted + ". " + cure
-                                + ", or choose another directory (--data).")
+                        "The data directory belongs to " + found + ", but the configuration specifies " + wanted + ". "
+                                + cure + ", or choose another directory (--data).")
                 .asException();
     }
 
@@ -234,8 +230,8 @@ public final class DataDirectory implements AutoCloseable {
                     throw Fault.of(
                                     ErrorCode.DAMAGED_DIRECTORY,
                                     root.toString(),
-                                    "The directory is not empty (" + name
-                                            + ") and no data directory of a broker. Choose an empty one (--data).")
+                                    "The directory is not empty (it contains " + name
+                                            + ") and is not a broker data directory. Choose an empty directory (--data).")
                             .asException();
                 }
             }
@@ -246,8 +242,8 @@ public final class DataDirectory implements AutoCloseable {
         return Fault.of(
                         ErrorCode.DAMAGED_DIRECTORY,
                         file.toString(),
-                        "The data directory has shards or a cluster but no identity file. Restore the file from a"
-                                + " backup.")
+                        "The data directory contains shards or cluster state, but no identity file. Restore the file"
+                                + " from a backup.")
                 .asException();
     }
 
@@ -318,7 +314,7 @@ public final class DataDirectory implements AutoCloseable {
             }
         } catch (IOException e) {
             throw new FaultException(
-                    Fault.of(ErrorCode.DIRECTORY_NOT_WRITABLE, all.toString(), "The shards cannot be listed: " + e), e);
+                    Fault.of(ErrorCode.DIRECTORY_NOT_WRITABLE, all.toString(), "Cannot list the shards: " + e), e);
         }
         return found;
     }
@@ -362,7 +358,7 @@ public final class DataDirectory implements AutoCloseable {
             Files.createDirectories(directory);
             force(directory.getParent());
         } catch (IOException e) {
-            throw unwritable("The directory of shard " + shard + " cannot be made", e);
+            throw unwritable("Cannot create the directory of shard " + shard, e);
         }
     }
 
@@ -371,7 +367,7 @@ public final class DataDirectory implements AutoCloseable {
             try {
                 write(root.resolve(REPLICAS_FILE), next.text());
             } catch (IOException e) {
-                throw unwritable("It cannot be noted which replicas there are", e);
+                throw unwritable("Cannot write the list of replicas", e);
             }
             incarnations = next;
         }
@@ -388,7 +384,7 @@ public final class DataDirectory implements AutoCloseable {
                 write(root.resolve(SHARDS).resolve(BEGUN_FILE), "");
                 force(root);
             } catch (IOException e) {
-                throw unwritable("The mark of the first replicas cannot be written", e);
+                throw unwritable("Cannot record that the initial replicas were created", e);
             }
         }
     }
@@ -405,7 +401,7 @@ public final class DataDirectory implements AutoCloseable {
                 delete(removed);
             }
         } catch (IOException e) {
-            throw unwritable("The files of shard " + id + " cannot be deleted", e);
+            throw unwritable("Cannot delete the files of shard " + id, e);
         }
     }
 
@@ -423,7 +419,7 @@ public final class DataDirectory implements AutoCloseable {
             Files.createDirectories(root.resolve(SHARDS));
             write(root.resolve(SHARDS).resolve(id + REFILLED_SUFFIX), now.toString());
         } catch (IOException e) {
-            throw unwritable("Cannot record that shard " + id + " is rebuilt", e);
+            throw unwritable("Cannot record that shard " + id + " is being rebuilt", e);
         }
     }
 
@@ -448,7 +444,7 @@ public final class DataDirectory implements AutoCloseable {
                 delete(entry);
             }
         } catch (IOException e) {
-            throw unwritable("Files of a replica that was removed cannot be deleted", e);
+            throw unwritable("Cannot delete the files of a removed replica", e);
         }
     }
 
@@ -484,7 +480,7 @@ public final class DataDirectory implements AutoCloseable {
         try {
             write(root.resolve(SECURITY_FILE), SecurityText.of(level));
         } catch (IOException e) {
-            throw unwritable("The level of security cannot be written", e);
+            throw unwritable("Cannot store the security level", e);
         }
     }
 
@@ -502,7 +498,7 @@ public final class DataDirectory implements AutoCloseable {
         try {
             write(root.resolve(CLOCK_FILE), mark.text() + "\n");
         } catch (IOException e) {
-            throw unwritable("The file " + CLOCK_FILE + " cannot be written", e);
+            throw unwritable("Cannot write the file " + CLOCK_FILE, e);
         }
     }
 
@@ -525,7 +521,7 @@ public final class DataDirectory implements AutoCloseable {
                     Fault.of(
                             ErrorCode.DIRECTORY_NOT_WRITABLE,
                             root.toString(),
-                            "The cluster's file cannot be written: " + e),
+                            "Cannot write the cluster membership file: " + e),
                     e);
         }
         formation = joined;
@@ -556,7 +552,7 @@ public final class DataDirectory implements AutoCloseable {
             lock.release();
             lockChannel.close();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot release " + root.resolve(LOCK_FILE), e);
+            throw new UncheckedIOException("cannot release the lock " + root.resolve(LOCK_FILE), e);
         }
     }
 }

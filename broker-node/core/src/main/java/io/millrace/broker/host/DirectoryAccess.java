@@ -45,7 +45,7 @@ public final class DirectoryAccess {
                 Files.setPosixFilePermissions(root, permissions);
             }
         } catch (IOException e) {
-            LOG.debug("The access to {} stays as it is; opening it tells whether it can be used", root, e);
+            LOG.debug("Cannot restrict the permissions of {}; leaving them unchanged", root, e);
         }
     }
 
@@ -61,7 +61,7 @@ public final class DirectoryAccess {
         try {
             Files.createDirectory(root, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
         } catch (FileAlreadyExistsException e) {
-            LOG.debug("{} is there", root);
+            LOG.debug("{} already exists", root);
         }
     }
 

@@ -182,15 +182,15 @@ public final class OpenShards implements AutoCloseable {
             if (directory.isLost(id)) {
                 throw new StorageException(
                         StorageException.Kind.CORRUPT,
-                        "the directory of the replica is gone"
-                                + (isMember ? ": it is made again from the others" : ""));
+                        "the directory of the replica is missing"
+                                + (isMember ? ": it will be rebuilt from the other brokers" : ""));
             }
             incoming(id).finish();
             return ShardReplica.open(id, paths(id), memory, settings, metadataEvents);
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.FULL) {
                 // Nothing is damaged: a restart after space was freed finds all files unchanged.
-                settings.failStop().fail("shard/" + id + " cannot be opened: the disk is full", e);
+                settings.failStop().fail("Cannot open shard/" + id + ": the disk is full", e);
             }
             if ((id == ShardEntry.METADATA_SHARD && !isMember) || e.kind() == StorageException.Kind.NEWER_FORMAT) {
                 throw refused("shard/" + id, e);
@@ -240,21 +240,21 @@ public final class OpenShards implements AutoCloseable {
             return refused(
                     ErrorCode.NEWER_FORMAT,
                     resource,
-                    "Its files were written by a newer Millrace: " + cause.getMessage()
-                            + ". Start that one, or a newer one.",
+                    "The files of the shard were written by a newer version of Millrace: " + cause.getMessage()
+                            + ". Use that version or a later one.",
                     cause);
         }
-        String closed = "The shard that the broker cannot start without does not open: " + cause.getMessage();
+        String closed = "Cannot open a shard that is required for startup: " + cause.getMessage();
         return FailureKind.of(cause) == FailureKind.OUTSIDE
                 ? refused(
                         ErrorCode.DIRECTORY_NOT_WRITABLE,
                         resource,
-                        closed + ". Its files are not damaged. Remove the cause, and start the broker again.",
+                        closed + ". Its files are not damaged. Fix the cause and restart the broker.",
                         cause)
                 : refused(
                         ErrorCode.DAMAGED_DIRECTORY,
                         resource,
-                        closed + ". `inspect` shows its files; restore the directory from a backup.",
+                        closed + ". Check its files with `millrace inspect`, and restore the directory from a backup.",
                         cause);
     }
 
@@ -263,7 +263,7 @@ public final class OpenShards implements AutoCloseable {
     }
 
     private void quarantine(int id, Throwable cause) {
-        LOG.error("Shard {} is quarantined; the other shards serve", id, cause);
+        LOG.error("Quarantined shard {}; the other shards remain available", id, cause);
         quarantine.put(id, cause);
     }
 
@@ -289,10 +289,10 @@ public final class OpenShards implements AutoCloseable {
         begin(id);
         String damage = quarantined().get(id);
         if (damage != null) {
-            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/" + id, "The replica does not open: " + damage)
+            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/" + id, "Cannot open the replica: " + damage)
                     .asException();
         }
-        LOG.info("Shard {} has a replica here now", id);
+        LOG.info("Created a replica of shard {} on this broker", id);
     }
 
     /**
@@ -310,14 +310,14 @@ public final class OpenShards implements AutoCloseable {
                 throw Fault.of(
                                 ErrorCode.SHARD_UNAVAILABLE,
                                 "shard/" + id,
-                                "The replica is not damaged as it was when it was looked at.")
+                                "The state of the replica has changed since its damage was detected.")
                         .asException();
             }
             quarantine.refilling(id);
             closeReplica(id);
             directory.deleteShard(id);
             directory.beginReplica(id, random);
-            LOG.warn("The damaged replica of shard {} is deleted and will be rebuilt from the other brokers", id);
+            LOG.warn("Deleted the damaged replica of shard {}; it will be rebuilt from the other brokers", id);
             beginWell(id);
         }
     }
@@ -338,7 +338,7 @@ public final class OpenShards implements AutoCloseable {
                     if (failed.getValue() instanceof ClosedByRaftException
                             || quarantine.mayPass(failed.getKey(), failed.getValue())) {
                         LOG.warn(
-                                "Shard {} is opened again: {}",
+                                "Reopening shard {}: {}",
                                 failed.getKey(),
                                 failed.getValue().getMessage());
                         begin(failed.getKey());
@@ -375,7 +375,7 @@ public final class OpenShards implements AutoCloseable {
             checkOpen(id);
             closeReplica(id);
             directory.deleteReplica(id);
-            LOG.info("Shard {} has no replica here any more", id);
+            LOG.info("Removed the replica of shard {} from this broker", id);
         }
     }
 

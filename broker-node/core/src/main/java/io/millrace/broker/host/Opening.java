@@ -36,14 +36,14 @@ public final class Opening {
                 ? "the broker is starting"
                 : now.shard() == NONE
                         ? open
-                        : open + "; of the log of shard/" + now.shard() + " " + now.bytesLeft()
-                                + " bytes are left to read";
+                        : open + "; " + now.bytesLeft() + " bytes of the log of shard/" + now.shard()
+                                + " remain to be read";
         return new Readiness.State(now.opened(), now.total(), now.bytesLeft(), List.of(reason));
     }
 
     /** Records that the start waits because the disk is full. */
     void waitsForRoom(long bytesLeft, long bytesNeeded) {
-        obstacle = "the disk is full: " + bytesLeft + " bytes are left, and the start needs " + bytesNeeded;
+        obstacle = "the disk is full: " + bytesLeft + " bytes are free, but startup requires " + bytesNeeded;
     }
 
     void begun(int shards) {

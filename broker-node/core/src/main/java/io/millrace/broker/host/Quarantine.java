@@ -72,8 +72,8 @@ final class Quarantine {
         damaged.forEach((shard, damage) -> reasons.put(
                 shard,
                 isPausing(damage)
-                        ? damage.why() + " (the replica was rebuilt at " + damage.refilled()
-                                + " already, and is left alone for " + PAUSE.toMinutes() + " minutes)"
+                        ? damage.why() + " (the replica was already rebuilt at " + damage.refilled()
+                                + ", and is rebuilt at most once every " + PAUSE.toMinutes() + " minutes)"
                         : damage.why()));
         return reasons;
     }

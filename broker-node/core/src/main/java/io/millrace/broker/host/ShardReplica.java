@@ -229,7 +229,7 @@ final class ShardReplica implements AutoCloseable {
                 part.close();
             }
         } catch (Exception e) {
-            LOG.error("{} of shard {} did not close", part.getClass().getSimpleName(), id, e);
+            LOG.error("Failed to close the {} of shard {}", part.getClass().getSimpleName(), id, e);
         }
     }
 }

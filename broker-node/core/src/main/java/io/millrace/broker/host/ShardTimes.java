@@ -91,7 +91,7 @@ public final class ShardTimes {
             store();
         } catch (RuntimeException e) {
             // An exception that escapes would end the periodic task for good.
-            LOG.warn("The time of shards could not be set; it is tried again", e);
+            LOG.warn("Failed to advance the shard clocks; will retry", e);
         }
     }
 
@@ -118,11 +118,12 @@ public final class ShardTimes {
         boolean isWrongNow = Math.abs(ahead) >= WRONG_MILLIS;
         if (isWrongNow && !isWrong) {
             LOG.error(
-                    "The clock of this machine is {} {} that of other brokers. Records do not expire by it, but times that it writes are wrong: set it right",
+                    "The system clock is {} {} the clocks of the other brokers. Retention is not affected, but this"
+                            + " broker writes incorrect timestamps. Correct the system clock.",
                     Duration.ofMillis(Math.abs(ahead)),
                     ahead > 0 ? "ahead of" : "behind");
         } else if (isWrong && !isWrongNow) {
-            LOG.info("The clock of this machine agrees with that of other brokers again");
+            LOG.info("The system clock is in sync with the other brokers again");
         }
         isWrong = isWrongNow;
     }

@@ -37,8 +37,8 @@ public record StartRoom(ToLongFunction<Path> usableBytes, Pause pause) {
         for (int pauses = 0; left < NEEDED_BYTES; pauses++) {
             if (pauses % PAUSES_BETWEEN_WARNINGS == 0) {
                 LOG.warn(
-                        "The disk of {} is full: {} bytes are free, and the start needs {}. Delete files that are not"
-                                + " the broker's, or enlarge the disk. The start continues when there is space.",
+                        "The disk of {} is full: {} bytes are free, but startup requires {}. Delete files that do not"
+                                + " belong to the broker, or enlarge the disk. Startup continues when space is available.",
                         directory,
                         left,
                         NEEDED_BYTES);
@@ -55,7 +55,8 @@ public record StartRoom(ToLongFunction<Path> usableBytes, Pause pause) {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new FaultException(
-                    Fault.of(ErrorCode.CANCELLED, "broker", "The start was interrupted while the disk was full."), e);
+                    Fault.of(ErrorCode.CANCELLED, "broker", "Startup was interrupted while waiting for disk space."),
+                    e);
         }
     }
 }

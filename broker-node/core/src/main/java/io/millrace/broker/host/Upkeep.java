@@ -164,7 +164,7 @@ public final class Upkeep implements AutoCloseable {
                 log.watch(nanos.getAsLong());
             } catch (RuntimeException e) {
                 // An exception that escapes would end the check for good.
-                LOG.error("Watching the disk of {} failed; it is tried again", log, e);
+                LOG.error("Failed to check the disk of {}; will retry", log, e);
             }
         }
     }
@@ -173,7 +173,7 @@ public final class Upkeep implements AutoCloseable {
         try {
             shards.closeFailed();
         } catch (RuntimeException e) {
-            LOG.warn("A replica that failed could not be closed; it is tried again", e);
+            LOG.warn("Failed to close a failed replica; will retry", e);
         }
     }
 
@@ -200,7 +200,7 @@ public final class Upkeep implements AutoCloseable {
                 // Logged once for each reason, and retried: an exception that escapes would end the checkpoints for
                 // good.
                 if (isNew(trouble, shard, e)) {
-                    LOG.warn("Shard {} could not be checkpointed; it is tried again", shard.id(), e);
+                    LOG.warn("Failed to checkpoint shard {}; will retry", shard.id(), e);
                 }
             }
         }
@@ -218,7 +218,7 @@ public final class Upkeep implements AutoCloseable {
                 }
             } catch (RuntimeException e) {
                 // The regular checkpoints log the failure.
-                LOG.debug("Shard {} could not be checkpointed for an erasure", shard.id(), e);
+                LOG.debug("Failed to checkpoint shard {} for an erasure", shard.id(), e);
             }
         }
     }
@@ -241,7 +241,7 @@ public final class Upkeep implements AutoCloseable {
             return isMore;
         } catch (RuntimeException e) {
             if (isNew(rewriteTrouble, shard, e)) {
-                LOG.warn("Segment files of shard {} could not be rewritten; it is tried again", shard.id(), e);
+                LOG.warn("Failed to rewrite segment files of shard {}; will retry", shard.id(), e);
             }
             return false;
         }
@@ -257,7 +257,7 @@ public final class Upkeep implements AutoCloseable {
                 expiryTrouble.remove(shard.id());
             } catch (RuntimeException e) {
                 if (isNew(expiryTrouble, shard, e)) {
-                    LOG.warn("Producers of shard {} could not be expired; it is tried again", shard.id(), e);
+                    LOG.warn("Failed to expire producers of shard {}; will retry", shard.id(), e);
                 }
             }
         }
@@ -285,7 +285,7 @@ public final class Upkeep implements AutoCloseable {
             return isMore;
         } catch (RuntimeException e) {
             if (isNew(retentionTrouble, shard, e)) {
-                LOG.warn("Expired records of shard {} could not be dropped; it is tried again", shard.id(), e);
+                LOG.warn("Failed to delete expired records of shard {}; will retry", shard.id(), e);
             }
             return false;
         }
@@ -304,8 +304,7 @@ public final class Upkeep implements AutoCloseable {
             } catch (RuntimeException e) {
                 if (isNew(sweepTrouble, shard, e)) {
                     LOG.warn(
-                            "Expired records of shard {} behind one that is needed could not be taken out; it is tried"
-                                    + " again",
+                            "Failed to delete expired records of shard {} that follow a record that is still needed; will retry",
                             shard.id(),
                             e);
                 }
@@ -318,7 +317,7 @@ public final class Upkeep implements AutoCloseable {
             try {
                 checkpoints.expire(deletePace);
             } catch (RuntimeException e) {
-                LOG.warn("An unused checkpoint could not be deleted; will retry", e);
+                LOG.warn("Failed to delete an unused checkpoint; will retry", e);
             }
         }
     }
@@ -338,7 +337,7 @@ public final class Upkeep implements AutoCloseable {
         try {
             if (!threads.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     || !ageing.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("A checkpoint still runs after {}", CLOSE_TIMEOUT);
+                LOG.warn("A checkpoint is still running after {}", CLOSE_TIMEOUT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -111,7 +111,7 @@ public final class AccessAdmin {
 
     /** Returns the id of the cluster. */
     public UUID cluster() {
-        return Objects.requireNonNull(metadata.image().clusterId(), "The broker is in no cluster yet");
+        return Objects.requireNonNull(metadata.image().clusterId(), "The broker has not joined a cluster yet");
     }
 
     private AccessImage image() {
@@ -151,7 +151,7 @@ public final class AccessAdmin {
             Formats.require(
                     Formats.THIRD,
                     metadata.image(),
-                    user.isDisabled() ? "Disabling a user" : "A user or role with such a name");
+                    user.isDisabled() ? "Disabling a user" : "This user name or role name");
         }
         metadata.access().putUser(user, replaced);
         return user;
@@ -167,8 +167,8 @@ public final class AccessAdmin {
             throw Fault.of(
                             ErrorCode.NOT_AUTHORIZED,
                             "user/" + name,
-                            "The password is not changed, because the request lacks the current one. Send it"
-                                    + " (current_password, --current-password-file), or ask an administrator.")
+                            "The current password is required to change the password. Provide it (current_password,"
+                                    + " --current-password-file), or ask an administrator.")
                     .asException();
         }
         return allowed.with(change.toString()).get(() -> alter(known == null ? known(name) : known, change));
@@ -187,7 +187,7 @@ public final class AccessAdmin {
         String password = change.password();
         List<ScramVerifier> verifiers = password == null ? known.verifiers() : verifiers(name, password);
         if (password != null && verifiers.equals(known.verifiers())) {
-            throw invalid("password", "This is the user's password already. Choose another one.");
+            throw invalid("password", "The new password is the same as the current one. Choose a different password.");
         }
         Boolean isAdministrator = change.isAdministrator();
         Long since = change.certificatesSinceMillis();
@@ -248,13 +248,14 @@ public final class AccessAdmin {
             // A token would outlive the revocation of a certificate, or of an account at the identity provider.
             throw invalid(
                     "user/" + user,
-                    "Only users with the login method password have tokens. Create one: millrace user create NAME --no-password");
+                    "Tokens can be created only for users with the login method 'password'. To create such a user,"
+                            + " run: millrace user create NAME --no-password");
         }
         if (lifetime.isNegative() || lifetime.compareTo(MAX_LIFETIME) > 0 || name.length() > MAX_TOKEN_NAME) {
             throw invalid(
                     "user/" + user,
-                    "A token is valid for at most " + MAX_LIFETIME.toDays() + " days, and its name has at most "
-                            + MAX_TOKEN_NAME + " characters.");
+                    "A token can be valid for at most " + MAX_LIFETIME.toDays()
+                            + " days, and its name can have at most " + MAX_TOKEN_NAME + " characters.");
         }
         long now = clock.millis();
         long expires = now + lifetime.toMillis();
@@ -265,7 +266,7 @@ public final class AccessAdmin {
                 throw Fault.of(
                                 ErrorCode.UNAUTHENTICATED,
                                 "",
-                                "No token is created, because the login has just ended. Log in again.")
+                                "Cannot create a token because the login has expired or was revoked. Log in again.")
                         .asException();
             }
             expires = Math.min(expires, parent.expiresMillis());
@@ -304,7 +305,7 @@ public final class AccessAdmin {
                 .with(token == null ? "" : "user=" + token.user())
                 .run(() -> {
                     if (token == null) {
-                        throw invalid("token/" + id, "There is no such token.");
+                        throw invalid("token/" + id, "The token does not exist.");
                     }
                     metadata.access().removeToken(id);
                 });
@@ -324,7 +325,9 @@ public final class AccessAdmin {
     public void changeRules(Caller caller, Collection<Rule> added, Collection<Rule> removed) {
         requireSecured(caller);
         if (added.size() + removed.size() > MAX_CHANGED_RULES) {
-            throw invalid("rules", "One request changes at most " + MAX_CHANGED_RULES + " rules. Split it.");
+            throw invalid(
+                    "rules",
+                    "A request can change at most " + MAX_CHANGED_RULES + " rules. Split it into several requests.");
         }
         if (added.isEmpty() && removed.isEmpty()) {
             caller.check(Operation.ALTER, covering(caller, Operation.ALTER, Resource.namespace(caller.namespace())));
@@ -360,7 +363,7 @@ public final class AccessAdmin {
                 throw invalid("rules", fault);
             }
             if (!rule.fitsSecondFormats()) {
-                Formats.require(Formats.THIRD, metadata.image(), "A rule with such a name or subject");
+                Formats.require(Formats.THIRD, metadata.image(), "A rule with this name or subject");
             }
         }
         metadata.access().putRules(rules);
@@ -408,7 +411,7 @@ public final class AccessAdmin {
     }
 
     private static RuntimeException noUser(String name) {
-        return invalid("user/" + name, "There is no such user.");
+        return invalid("user/" + name, "The user does not exist.");
     }
 
     private User known(String name) {
@@ -428,17 +431,20 @@ public final class AccessAdmin {
     private static Access requireSecured(Caller caller) {
         Access access = caller.access();
         if (access == null) {
-            throw invalid("cluster", "Only administrators may do this: log in. A broker that is open has no users.");
+            throw invalid(
+                    "cluster",
+                    "Only administrators may do this. Log in as an administrator. A broker that is not secured has"
+                            + " no users.");
         }
         return access;
     }
 
     private List<ScramVerifier> verifiers(String user, String password) {
         if (password.length() < MIN_PASSWORD || password.length() > MAX_PASSWORD) {
-            throw invalid("password", "A password has " + MIN_PASSWORD + " to " + MAX_PASSWORD + " characters.");
+            throw invalid("password", "A password must have " + MIN_PASSWORD + " to " + MAX_PASSWORD + " characters.");
         }
         if (TokenText.parse(password) != null) {
-            throw invalid("password", "This password has the form of a token. Choose another one.");
+            throw invalid("password", "The password has the format of a token. Choose a different password.");
         }
         return Arrays.stream(ScramVerifier.Mechanism.values())
                 .map(mechanism ->

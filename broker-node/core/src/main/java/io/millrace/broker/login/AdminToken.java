@@ -75,7 +75,7 @@ public final class AdminToken {
         try {
             Files.deleteIfExists(dataDirectory.resolve(FILE));
         } catch (IOException e) {
-            LOG.warn("{} stays, though no broker accepts its token any more: {}", FILE, e.toString());
+            LOG.warn("Failed to delete {}; the token in it is no longer valid: {}", FILE, e.toString());
         }
     }
 
@@ -84,7 +84,7 @@ public final class AdminToken {
         try {
             return client != null && (client.isLoopbackAddress() || NetworkInterface.getByInetAddress(client) != null);
         } catch (SocketException e) {
-            LOG.debug("The machine's addresses cannot be read", e);
+            LOG.debug("Cannot read the network addresses of this machine", e);
             return false;
         }
     }

@@ -62,7 +62,8 @@ public final class AuditLines implements Consumer<String> {
             failures.increment();
             if (!isFailing) {
                 LOG.error(
-                        "The audit log {} cannot be written. Its lines are in this log until it can: {}",
+                        "Cannot write the audit log {}. Audit events go to the broker log until the file is writable"
+                                + " again: {}",
                         to,
                         e.toString());
             }

@@ -227,7 +227,7 @@ public final class ClientLogins {
     }
 
     private static RuntimeException wrong() {
-        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "The name, the password or the token is wrong.")
+        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "Authentication failed: invalid user name, password or token.")
                 .asException();
     }
 

@@ -115,7 +115,7 @@ final class IdentityTokens {
 
     private @Nullable Identity verify(String token) {
         if (token.length() > MAX_LENGTH) {
-            return refuse("It has more than " + MAX_LENGTH + " characters");
+            return refuse("The token is longer than " + MAX_LENGTH + " characters");
         }
         try {
             return identity(processor.process(token, null));
@@ -123,11 +123,10 @@ final class IdentityTokens {
             throw Fault.of(
                             ErrorCode.SHARD_UNAVAILABLE,
                             "",
-                            "The login cannot be checked, because the broker cannot read the keys of the identity"
-                                    + " provider. Try again.")
+                            "Cannot verify the token because the broker cannot read the keys of the identity provider. Try again.")
                     .asException();
         } catch (ParseException | ExpiredJWTException e) {
-            LOG.debug("A token is no JWT, or has expired");
+            LOG.debug("A token is not a JWT, or has expired");
             return null;
         } catch (BadJOSEException | JOSEException e) {
             return refuse(String.valueOf(e.getMessage()));
@@ -138,8 +137,8 @@ final class IdentityTokens {
     private @Nullable Identity refuse(String reason) {
         if (nextWarning.begin(WARNING_PAUSE)) {
             LOG.warn(
-                    "A JWT is refused: {}. If it should be valid, compare it with the oidc settings. Further refusals"
-                            + " within a minute are only in the audit log.",
+                    "Rejected a JWT: {}. If the token should be valid, check the oidc settings. Further rejections"
+                            + " in the next minute are written only to the audit log.",
                     Ascii.truncate(reason, MAX_REASON, "...").replaceAll("[^ -~]", "?"));
         }
         return null;
@@ -147,7 +146,8 @@ final class IdentityTokens {
 
     private @Nullable Identity identity(JWTClaimsSet claims) {
         if (!(claim(claims.getClaims(), config.userClaim()) instanceof String user) || !User.isExternalName(user)) {
-            return refuse("Its claim " + config.userClaim() + " (oidc.user-claim) is missing, or is no name of a user");
+            return refuse(
+                    "The claim " + config.userClaim() + " (oidc.user-claim) is missing or is not a valid user name");
         }
         Date expiry = claims.getExpirationTime();
         if (expiry == null || !clock.instant().isBefore(expiry.toInstant())) {

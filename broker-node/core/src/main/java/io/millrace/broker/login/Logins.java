@@ -122,7 +122,7 @@ public final class Logins {
                 return known;
             }
         } catch (FaultException e) {
-            LOG.debug("A login of {} is not valid, and not required yet", address, e);
+            LOG.debug("Ignoring invalid credentials from {}, because authentication is not required yet", address, e);
         }
         if (certificate.broker() == BrokerUri.NONE) {
             audit.missing(anonymous.address());
@@ -254,9 +254,11 @@ public final class Logins {
 
     private CompletableFuture<User> user(String name, String password, String address) {
         if (!isPossible()) {
-            return CompletableFuture.failedFuture(
-                    Fault.of(ErrorCode.INVALID_REQUEST, "", "The broker takes no logins, because it is not secured.")
-                            .asException());
+            return CompletableFuture.failedFuture(Fault.of(
+                            ErrorCode.INVALID_REQUEST,
+                            "",
+                            "Authentication is disabled because the broker is not secured.")
+                    .asException());
         }
         User user = access.image().get().user(name);
         return passwords.check(name, user, password, address).thenApply(isRight -> {
@@ -285,8 +287,8 @@ public final class Logins {
         return Fault.of(
                         ErrorCode.UNAUTHENTICATED,
                         "",
-                        "The login is not valid: the user name, password, token or certificate is wrong, expired or"
-                                + " revoked. Correct it, or log in again.")
+                        "Authentication failed: the user name, password, token or certificate is invalid, expired or"
+                                + " revoked. Correct the credentials, or log in again.")
                 .asException();
     }
 }

@@ -98,7 +98,7 @@ public final class PasswordChecks {
         CheckSlots slots = waitSeconds == 0 ? prompt : delayed;
         if (!slots.take(address)) {
             return CompletableFuture.failedFuture(
-                    Fault.of(ErrorCode.OVERLOADED, "", "Too many logins wait for their turn. Try again.")
+                    Fault.of(ErrorCode.OVERLOADED, "", "Too many authentication requests are pending. Try again.")
                             .asException());
         }
         CompletableFuture<T> result = new CompletableFuture<>();

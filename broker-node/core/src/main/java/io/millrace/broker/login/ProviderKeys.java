@@ -109,7 +109,7 @@ final class ProviderKeys implements JWKSource<SecurityContext> {
             usable.restart(MAX_AGE);
             nextRead.restart(REFRESH);
             if (isFailing) {
-                LOG.info("The keys of the identity provider can be read again from {}", config.keys());
+                LOG.info("The keys of the identity provider are available again from {}", config.keys());
             }
             isFailing = false;
         } catch (IOException | ParseException | GeneralSecurityException e) {
@@ -118,13 +118,14 @@ final class ProviderKeys implements JWKSource<SecurityContext> {
             nextRead.restart(RETRY);
             if (nextWarning.begin(WARNING_PAUSE)) {
                 LOG.warn(
-                        "The keys of the identity provider cannot be read from {}: {}. {} Check the provider, oidc.keys"
-                                + " and oidc.authorities.",
+                        "Cannot read the keys of the identity provider from {}: {}. {} Check the provider, oidc.keys and"
+                                + " oidc.authorities.",
                         config.keys(),
                         e.toString(),
                         usable.isRunning()
-                                ? "The last keys stay in use for " + MAX_AGE.toHours() + " hours after they were read."
-                                : "Its users cannot log in.");
+                                ? "The cached keys remain in use for " + MAX_AGE.toHours()
+                                        + " hours after they were fetched."
+                                : "Users of the identity provider cannot log in.");
             }
         }
     }

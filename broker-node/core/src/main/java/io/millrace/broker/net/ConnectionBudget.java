@@ -100,8 +100,8 @@ public final class ConnectionBudget {
             long surplus = Math.min(open - (maxFiles - reserve / 2), connections() - Math.max(0, limit));
             if (surplus > 0) {
                 LOG.warn(
-                        "Closing the {} newest client connections: {} of {} files are open, and storage needs more."
-                                + " Raise the limit of open files (ulimit -n, LimitNOFILE).",
+                        "Closing the {} newest client connections: {} of {} file descriptors are in use, and storage"
+                                + " needs more. Raise the open file limit (ulimit -n, LimitNOFILE).",
                         surplus,
                         open,
                         maxFiles);
@@ -115,10 +115,7 @@ public final class ConnectionBudget {
     /** Logs the limit. To be called when the broker has opened its files. */
     public void logLimit() {
         count();
-        LOG.info(
-                "The process may open {} files, which leaves room for {} client connections at all ports together",
-                maxFiles,
-                limit());
+        LOG.info("The open file limit is {}, which allows {} client connections across all ports", maxFiles, limit());
     }
 
     private synchronized long connections() {

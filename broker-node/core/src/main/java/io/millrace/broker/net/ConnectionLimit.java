@@ -71,7 +71,7 @@ public final class ConnectionLimit {
         if (maxPerAddress > 0 && byAddress.getOrDefault(address, 0) >= maxPerAddress) {
             return "limits.connections-per-address";
         }
-        return budget.hasRoom(this) ? null : "the limit of open files (ulimit -n)";
+        return budget.hasRoom(this) ? null : "the open file limit (ulimit -n)";
     }
 
     private void remove(Channel connection, InetAddress address) {
@@ -103,7 +103,7 @@ public final class ConnectionLimit {
         if (now - warnedNanos >= WARN_NANOS) {
             warnedNanos = now;
             LOG.warn(
-                    "The {} port closed a new connection from {}: {} is reached ({} are open, {} were closed so far)",
+                    "The {} port rejected a connection from {} because {} was reached ({} open, {} rejected so far)",
                     port,
                     address.getHostAddress(),
                     limit,

@@ -175,11 +175,11 @@ public final class Metrics implements AutoCloseable {
         ShardMeters shard = new ShardMeters(tags(id), open);
         shard.counter(
                 "millrace.shard.appended.bytes",
-                "Bytes of record batches appended since the start",
+                "Bytes of record batches appended since the broker started",
                 one -> one.stats().appendedBytes());
         shard.counter(
                 "millrace.shard.appended.records",
-                "Records appended since the start",
+                "Records appended since the broker started",
                 one -> one.stats().appendedRecords());
         retention(shard);
         shard.gauge(
@@ -188,85 +188,84 @@ public final class Metrics implements AutoCloseable {
                 one -> one.stats().appliedIndex());
         shard.gauge(
                 "millrace.shard.durable.index",
-                "Raft index up to which the index is on the disk: a start replays what follows",
+                "Raft index of the last checkpoint; later entries are replayed at startup",
                 one -> one.stats().durableIndex());
         shard.gauge(
                 "millrace.shard.first.index",
-                "Raft index of the first entry that the log still has: a replica that is further behind copies the"
-                        + " shard",
+                "Raft index of the first retained log entry; a replica that lags further behind must copy the shard",
                 one -> one.stats().firstIndex());
         shard.gauge(
                 "millrace.shard.partitions", "Partitions", one -> one.stats().partitions());
         shard.gauge(
                 "millrace.shard.queued.requests",
-                "Requests that wait for a proposal",
+                "Write requests waiting to be proposed to Raft",
                 one -> one.stats().queuedRequests());
         shard.gauge(
                 "millrace.shard.queued.bytes",
-                "Bytes of requests that wait for a proposal",
+                "Bytes of write requests waiting to be proposed to Raft",
                 one -> one.stats().queuedBytes());
         shard.gauge(
                 "millrace.shard.entries.inflight",
-                "Entries proposed and not yet settled",
+                "Raft entries that were proposed and have not completed yet",
                 one -> one.stats().entriesInFlight());
         shard.counter(
                 "millrace.shard.moved.bytes",
-                "Bytes copied out of mostly dead or scattered segment files since the start",
+                "Bytes copied out of fragmented or mostly obsolete segment files since the broker started",
                 one -> one.stats().movedBytes());
         shard.counter(
                 "millrace.shard.regrouped.bytes",
-                "Those of them that were copied so that records of a partition lie together",
+                "Bytes rewritten to store the records of each partition contiguously, since the broker started",
                 one -> one.stats().regroupedBytes());
         shard.gauge(
                 "millrace.shard.scattered.files",
-                "Segment files in which partitions lie scattered; fewer than four wait",
+                "Segment files with fragmented partitions; defragmentation starts at four files",
                 one -> one.stats().scatteredFiles());
         shard.counter(
                 "millrace.shard.moved.files",
-                "Segment files written for them since the start",
+                "Segment files created by rewriting since the broker started",
                 one -> one.stats().movedFiles());
         shard.gauge(
                 "millrace.shard.damaged.files",
-                "Mostly dead segment files that stay because a record in them is damaged",
+                "Mostly obsolete segment files that cannot be deleted because they contain a damaged record",
                 one -> one.stats().damagedFiles());
         shard.gauge(
                 "millrace.shard.erasing",
-                "1 while erased records have yet to leave this replica's disk",
+                "1 if erased records are still on the disk of this replica",
                 one -> one.files().isErasing() ? 1 : 0);
         damage(shard);
         shard.gauge(
                 "millrace.shard.leading",
-                "1 where this broker is the shard's ready leader",
+                "1 if this broker is the leader of the shard and is ready",
                 one -> one.leadership().leading() ? 1 : 0);
     }
 
     private static void retention(ShardMeters shard) {
         shard.counter(
                 "millrace.shard.trimmed.bytes",
-                "Bytes of record batches that expired or were trimmed since the start",
+                "Bytes of record batches that expired or were trimmed since the broker started",
                 one -> one.stats().trimmedBytes());
         shard.counter(
                 "millrace.shard.trimmed.records",
-                "Records that expired or were trimmed since the start",
+                "Records that expired or were trimmed since the broker started",
                 one -> one.stats().trimmedRecords());
         shard.gauge(
                 "millrace.shard.pinned.partitions",
-                "Partitions that keep expired records for a group; 0 where the shard is not led",
+                "Partitions that retain expired records for a consumer group; 0 if this broker is not the leader",
                 one -> one.stats().pinnedPartitions());
     }
 
     private static void damage(ShardMeters shard) {
         shard.gauge(
                 "millrace.shard.damaged.extents",
-                "Extents that are known to be damaged now",
+                "Data extents that are currently known to be damaged",
                 one -> one.stored().damagedCount());
         shard.counter(
                 "millrace.shard.damage.found",
-                "Damaged extents found since the start",
+                "Damaged data extents detected since the broker started",
                 one -> one.stored().damagedSinceStart());
         shard.counter(
                 "millrace.shard.damage.repaired",
-                "Damaged extents fetched again from another replica since the start",
+                "Damaged data extents repaired from another replica since the broker started",
                 one -> one.stored().repairedSinceStart());
     }
 
@@ -303,11 +302,17 @@ public final class Metrics implements AutoCloseable {
      */
     public ShardListener listener(int shard, Consumer<Leadership> onLeadership, Consumer<UUID> onDeath) {
         Tags tags = tags(shard);
-        Timer queued = timer("millrace.shard.queued", "Wait of an entry's oldest request for its proposal", tags);
-        Timer applied = timer("millrace.shard.commit", "From proposal to applied on a majority", tags);
-        Timer failed = timer("millrace.shard.commit.failed", "From proposal to a failure", tags);
-        Timer apply = timer("millrace.shard.apply", "Applying one entry", tags);
-        Timer force = timer("millrace.shard.force", "Forcing what was appended to the disk (fsync)", tags);
+        Timer queued = timer(
+                "millrace.shard.queued",
+                "Time that the oldest request of a Raft entry waited before the entry was proposed",
+                tags);
+        Timer applied = timer(
+                "millrace.shard.commit",
+                "Time from proposing a Raft entry until it is committed by a majority and applied",
+                tags);
+        Timer failed = timer("millrace.shard.commit.failed", "Time from proposing a Raft entry until it failed", tags);
+        Timer apply = timer("millrace.shard.apply", "Time to apply one Raft entry", tags);
+        Timer force = timer("millrace.shard.force", "Time to fsync appended data", tags);
         return new ShardListener() {
             @Override
             public void proposed(int requests, long payloadBytes, long queuedNanos) {

@@ -31,8 +31,8 @@ public final class MetricsVisitors {
         boolean isPlain = !name.contains(".") || name.endsWith(".localhost");
         return isAddress || isPlain || ownNames.contains(name)
                 ? null
-                : "The metrics are not read under this name over loopback, because a web page could do that. Use"
-                        + " http://localhost, the name of this machine, or its address; a proxy on this machine sets the"
-                        + " Host header to localhost.\n";
+                : "Metrics are not served for this host name on the loopback interface, to protect against DNS"
+                        + " rebinding. Use http://localhost, or the name or address of this machine. A local proxy must"
+                        + " set the Host header to localhost.\n";
     }
 }

@@ -98,8 +98,7 @@ public final class OpsServer implements AutoCloseable {
                             "port/" + address.getPort(),
                             "Cannot listen on " + address.getHostString() + ":" + address.getPort() + ": "
                                     + e.getMessage()
-                                    + ". Stop the process that has the port, or set http.port (--http-port; 0 takes a"
-                                    + " free one)."),
+                                    + ". Stop the process that uses the port, or set http.port (--http-port; 0 picks a free port)."),
                     e);
         }
     }
@@ -150,13 +149,14 @@ public final class OpsServer implements AutoCloseable {
                     call,
                     503,
                     "text/plain; charset=utf-8",
-                    "The broker is starting, and cannot check logins yet. Try again.\n");
+                    "The broker is starting and cannot authenticate requests yet. Try again.\n");
         } else if (mayMonitor != null && !mayMonitor.test(call)) {
             send(
                     call,
                     401,
                     "text/plain; charset=utf-8",
-                    "Send the token of a user with the right MONITOR on the cluster: Authorization: Bearer mlr_...\n");
+                    "Authentication required. Send the token of a user with the MONITOR permission on the cluster:"
+                            + " Authorization: Bearer mlr_...\n");
         } else {
             call.loggedIn();
             answer(call, 200, "text/plain; version=0.0.4; charset=utf-8", metrics);
@@ -169,12 +169,12 @@ public final class OpsServer implements AutoCloseable {
                 try {
                     task.run();
                 } catch (RuntimeException e) {
-                    LOG.error("An HTTP request failed by a bug", e);
+                    LOG.error("Unexpected error in an HTTP request", e);
                     call.abort();
                 }
             });
         } catch (RejectedExecutionException e) {
-            send(call, 503, "text/plain; charset=utf-8", "Too many requests wait.\n");
+            send(call, 503, "text/plain; charset=utf-8", "Too many pending requests.\n");
         }
     }
 

@@ -49,7 +49,7 @@ public final class RaftLogDigest extends UnsynchronizedAppenderBase<ILoggingEven
         }
         long leftOut = take(event);
         if (leftOut > 0) {
-            targets.appendLoopOnAppenders(line(event, leftOut + " more lines of this kind were left out"));
+            targets.appendLoopOnAppenders(line(event, leftOut + " similar messages were suppressed"));
         }
         if (leftOut >= 0) {
             targets.appendLoopOnAppenders(line(event, withCause(event)));

@@ -77,8 +77,9 @@ public final class BrokerTls {
         BrokerTls tls = new BrokerTls(config.cluster().brokerId(), level, clock, files);
         if (files == null) {
             if (level != SecurityLevel.OPEN) {
-                throw refused("the broker is secured, and there is no certificate "
-                        + config.tls().certificate() + ". Create one: millrace cert create --help");
+                throw refused("the broker is secured, but its certificate "
+                        + config.tls().certificate()
+                        + " does not exist. To create one, see: millrace cert create --help");
             }
             return tls;
         }
@@ -87,16 +88,16 @@ public final class BrokerTls {
             tls.seen = content;
             tls.current = new Credentials(content, tls.broker, clock.instant(), tls.revoked);
         } catch (IOException | GeneralSecurityException e) {
-            throw refused("the certificate " + files.certificate() + " cannot be used: " + reason(e));
+            throw refused("cannot use the certificate " + files.certificate() + ": " + reason(e));
         }
         if (level != SecurityLevel.OPEN && !config.peers().isStandalone() && !tls.peers.isOn()) {
-            throw refused("the broker is secured, and the certificate " + files.certificate()
-                    + " is not one for connections between brokers: it must have the alternative name "
+            throw refused("the broker is secured, but the certificate " + files.certificate()
+                    + " is not valid for inter-broker connections: it must have the subject alternative name "
                     + BrokerUri.of(tls.broker) + ", and " + config.tls().authorities() + " must exist");
         }
         if (!OpenSsl.isAvailable()) {
             LOG.warn(
-                    "TLS uses much processor time here, because its native library cannot be loaded: {}",
+                    "Cannot load the native TLS library, so TLS will use more CPU: {}",
                     String.valueOf(OpenSsl.unavailabilityCause()));
         }
         return tls;
@@ -131,17 +132,18 @@ public final class BrokerTls {
             }
             Credentials next = new Credentials(content, broker, clock.instant(), revoked);
             if (isMember && peers.isOn() && !next.isForBrokers()) {
-                throw new GeneralSecurityException("connections between brokers need the alternative name "
-                        + BrokerUri.of(broker) + " in it, and an authority in " + files.authorities());
+                throw new GeneralSecurityException("inter-broker connections require the subject alternative name "
+                        + BrokerUri.of(broker) + " in the certificate, and a CA certificate in " + files.authorities());
             }
             seen = content;
             current = next;
-            LOG.info("New connections use the changed certificate, which is valid until {}", next.end());
+            LOG.info("Reloaded the certificate for new connections; it is valid until {}", next.end());
         } catch (IOException | GeneralSecurityException e) {
             why = reason(e);
             if (!why.equals(refusal)) {
                 LOG.warn(
-                        "The changed certificate {} is not used: {}. The earlier one stays in use until {}.",
+                        "Failed to reload the certificate {}: {}. The previous certificate remains in use; it is valid"
+                                + " until {}.",
                         files.certificate(),
                         why,
                         credentials().end());

@@ -38,11 +38,11 @@ final class BrokerTrust extends CertificateTrust {
         int broker = BrokerUri.broker(certificate);
         if (broker == BrokerUri.NONE) {
             throw new CertificateException(
-                    "the certificate of " + certificate.getSubjectX500Principal() + " is not that of a broker");
+                    "the certificate of " + certificate.getSubjectX500Principal() + " is not a broker certificate");
         }
         if (expected != ANY && broker != expected) {
             throw new CertificateException(
-                    "the certificate is that of broker " + broker + ", expected is broker " + expected);
+                    "the certificate belongs to broker " + broker + ", but broker " + expected + " was expected");
         }
         if (revoked.contains(certificate)) {
             throw new CertificateException("the certificate of broker " + broker + " is revoked");

@@ -49,8 +49,9 @@ final class ClientTrust extends CertificateTrust {
         }
         X509TrustManager responsible = BrokerUri.isPresent(chain[0]) ? brokers : users;
         if (responsible == null) {
-            throw new CertificateException("no authority for the certificate of " + chain[0].getSubjectX500Principal()
-                    + " is configured: tls.client-authorities names those for users");
+            throw new CertificateException(
+                    "no CA is configured for the certificate of " + chain[0].getSubjectX500Principal()
+                            + ": set tls.client-authorities to the CAs of client certificates");
         }
         if (acceptsExpiredUsers && !BrokerUri.isPresent(chain[0]) && isExpired(chain[0])) {
             responsible = atExpiry(chain[0], responsible);
@@ -74,13 +75,13 @@ final class ClientTrust extends CertificateTrust {
             return TrustManagers.of(
                     List.of(users.getAcceptedIssuers()), expired.getNotAfter().toInstant());
         } catch (GeneralSecurityException e) {
-            throw new CertificateException("the expired certificate cannot be checked", e);
+            throw new CertificateException("cannot verify the expired certificate", e);
         }
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        throw new CertificateException("this is a server");
+        throw new CertificateException("this trust manager verifies only client certificates");
     }
 
     /** Returns the issuers by which a client chooses the certificate that it shows. */

@@ -49,7 +49,8 @@ final class Credentials {
         identity.certificate().checkValidity(Date.from(now));
         int named = BrokerUri.broker(identity.certificate());
         if (named != BrokerUri.NONE && named != broker) {
-            throw new CertificateException("it is the certificate of broker " + named + ", this is broker " + broker);
+            throw new CertificateException(
+                    "the certificate belongs to broker " + named + ", but this is broker " + broker);
         }
         List<X509Certificate> users = content.trustedForUsers();
         ClientTrust clients = new ClientTrust(identity.certificate(), authorities, users, revoked, false);
@@ -75,7 +76,7 @@ final class Credentials {
                             .trustManager(new BrokerTrust(authorities, BrokerTrust.ANY, null, revoked))
                             .build();
         } catch (SSLException e) {
-            throw new GeneralSecurityException("TLS cannot use it: " + e.getMessage(), e);
+            throw new GeneralSecurityException("the certificate is not usable for TLS: " + e.getMessage(), e);
         }
     }
 

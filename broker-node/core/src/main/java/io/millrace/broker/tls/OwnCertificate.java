@@ -48,7 +48,7 @@ public final class OwnCertificate {
                     Fault.of(
                             ErrorCode.DIRECTORY_NOT_WRITABLE,
                             folder.toString(),
-                            "The broker's certificate cannot be created: " + e),
+                            "Cannot create the broker's certificate: " + e),
                     e);
         }
     }

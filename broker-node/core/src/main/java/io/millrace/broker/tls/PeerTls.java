@@ -117,7 +117,7 @@ public final class PeerTls implements Wire {
     public void endRevoked() {
         int ended = revoked.isEmpty() ? 0 : connections.end(revoked::contains);
         if (ended > 0) {
-            LOG.info("Ended {} connections, because the certificate of the other broker is revoked", ended);
+            LOG.info("Closed {} connections because the certificate of the remote broker was revoked", ended);
         }
     }
 
@@ -184,7 +184,7 @@ public final class PeerTls implements Wire {
 
     private void tried(String address, boolean isTls) {
         if (fallback.tried(address, isTls) && !isRequired()) {
-            LOG.debug("{} does not know TLS: the next connection to it is one without", address);
+            LOG.debug("{} does not support TLS; the next connection will use plaintext", address);
         }
     }
 
@@ -239,7 +239,8 @@ public final class PeerTls implements Wire {
         tls.handshakeFuture().addListener(done -> {
             String why = done.isSuccess() || !answer.isTls() ? "" : reason(done.cause());
             if (!why.equals(failures.put(address, why)) && !why.isEmpty()) {
-                LOG.warn("No connection to broker {} at {}, because TLS fails: {}", broker, address, why);
+                LOG.warn(
+                        "Cannot connect to broker {} at {} because the TLS handshake failed: {}", broker, address, why);
             }
         });
         channel.pipeline().addLast(answer);

@@ -99,8 +99,8 @@ final class PlainRefusals {
         long before = logged.get();
         if (Math.abs(now - before) >= PAUSE_MILLIS && logged.compareAndSet(before, now)) {
             LOG.warn(
-                    "{} connects to {} without TLS and is refused, because this broker is secured. Use TLS there:"
-                            + " docs/operate/security.md.",
+                    "Rejected a plaintext connection from {} to {} because this broker is secured. Configure the"
+                            + " client to use TLS; see docs/operate/security.md.",
                     channel.remoteAddress(),
                     channel.localAddress());
         }

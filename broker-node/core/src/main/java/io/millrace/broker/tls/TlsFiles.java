@@ -86,7 +86,7 @@ record TlsFiles(
     Content read() throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(key, PosixFileAttributeView.class);
         if (view != null && view.readAttributes().permissions().contains(PosixFilePermission.OTHERS_READ)) {
-            throw new IOException("every user of this machine can read " + key + ". Run: chmod o-rwx " + key);
+            throw new IOException(key + " is readable by all users of this machine. Run: chmod o-rwx " + key);
         }
         return new Content(
                 ByteBuffer.wrap(Files.readAllBytes(certificate)),

@@ -39,7 +39,7 @@ public final class TrustManagers {
         try {
             store.load(null, null);
         } catch (IOException e) {
-            throw new GeneralSecurityException("an empty key store cannot be created", e);
+            throw new GeneralSecurityException("cannot create an empty key store", e);
         }
         for (int i = 0; i < authorities.size(); i++) {
             store.setCertificateEntry("authority-" + i, authorities.get(i));
@@ -52,6 +52,6 @@ public final class TrustManagers {
                 .filter(X509TrustManager.class::isInstance)
                 .map(X509TrustManager.class::cast)
                 .findFirst()
-                .orElseThrow(() -> new GeneralSecurityException("Java has no check of certificates"));
+                .orElseThrow(() -> new GeneralSecurityException("the JVM provides no X.509 trust manager"));
     }
 }

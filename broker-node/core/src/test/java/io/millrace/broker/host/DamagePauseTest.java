@@ -52,7 +52,7 @@ final class DamagePauseTest {
             quarantine.put(1, damage());
             quarantine.put(2, damage());
             assertThat(quarantine.damage(1)).isZero();
-            assertThat(quarantine.reasons().get(1)).contains("rotten", "left alone for 10 minutes");
+            assertThat(quarantine.reasons().get(1)).contains("rotten", "at most once every 10 minutes");
             assertThat(quarantine.damage(2)).isNotZero();
         }
         try (DataDirectory directory = open()) {

@@ -78,7 +78,7 @@ final class DataDirectoryTest {
         open(CLUSTER, 1).close();
         Path file = root().resolve("identity");
         Files.writeString(file, Files.readString(file).replace("format=1", "format=2"));
-        assertThat(refused(ErrorCode.NEWER_FORMAT, () -> open(CLUSTER, 1))).hasMessageContaining("newer Millrace");
+        assertThat(refused(ErrorCode.NEWER_FORMAT, () -> open(CLUSTER, 1))).hasMessageContaining("Use a newer version");
     }
 
     @Test

@@ -66,7 +66,7 @@ class DirectoryFormatsTest {
         assertThatThrownBy(read).isInstanceOfSatisfying(FaultException.class, refused -> {
             assertThat(refused.fault().code()).isEqualTo(ErrorCode.NEWER_FORMAT);
             assertThat(refused.fault().resource()).isEqualTo(file);
-            assertThat(refused.fault().message()).contains("format 2", "reads up to 1");
+            assertThat(refused.fault().message()).contains("format 2", "supports formats up to 1");
         });
     }
 }

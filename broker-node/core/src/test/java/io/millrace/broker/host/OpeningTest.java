@@ -18,7 +18,7 @@ class OpeningTest {
         assertThat(opening.state().shardsTotal()).isEqualTo(2);
         assertThat(opening.state().bytesLeft()).isEqualTo(8192);
         assertThat(opening.state().reasons())
-                .containsExactly("1 of 2 shards are open; of the log of shard/1 8192 bytes are left to read");
+                .containsExactly("1 of 2 shards are open; 8192 bytes of the log of shard/1 remain to be read");
         opening.done();
         assertThat(opening.state().bytesLeft()).isZero();
         assertThat(opening.state().reasons()).containsExactly("2 of 2 shards are open");

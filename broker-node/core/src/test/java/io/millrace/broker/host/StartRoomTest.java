@@ -27,8 +27,8 @@ class StartRoomTest {
         await(0L, 4096L, StartRoom.NEEDED_BYTES);
         assertThat(reasons)
                 .containsExactly(
-                        "the disk is full: 0 bytes are left, and the start needs 16777216",
-                        "the disk is full: 4096 bytes are left, and the start needs 16777216");
+                        "the disk is full: 0 bytes are free, but startup requires 16777216",
+                        "the disk is full: 4096 bytes are free, but startup requires 16777216");
         progress.begun(1);
         assertThat(progress.state().reasons()).containsExactly("0 of 1 shards are open");
     }

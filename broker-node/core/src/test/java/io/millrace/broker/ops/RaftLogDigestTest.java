@@ -60,7 +60,7 @@ class RaftLogDigestTest {
                         "failed 1: java.io.IOException: away",
                         "failed 2: java.io.IOException: away",
                         "another level",
-                        "497 more lines of this kind were left out",
+                        "497 similar messages were suppressed",
                         "later");
         assertThat(target.list)
                 .allMatch(line -> line.getThrowableProxy() == null)
@@ -74,7 +74,7 @@ class RaftLogDigestTest {
             say(RATIS, Level.WARN, 1_000_000, "late", null);
         }
         say(RATIS, Level.WARN, 5_000, "early", null);
-        assertThat(lines()).endsWith("7 more lines of this kind were left out", "early");
+        assertThat(lines()).endsWith("7 similar messages were suppressed", "early");
     }
 
     @Test

@@ -107,14 +107,14 @@ public record Caller(
         if (mayOrReport(operation, resource)) {
             return;
         }
-        String who = user.isEmpty() ? "A client without a login" : "User " + user;
+        String who = user.isEmpty() ? "An unauthenticated client" : "User " + user;
         throw Fault.of(
                         ErrorCode.NOT_AUTHORIZED,
                         resource.path(),
                         resource.equals(Resource.CLUSTER) || may(Operation.DESCRIBE, resource)
-                                ? who + " lacks the right " + operation + " on " + resource + "."
-                                : "There is no " + resource + " that " + (user.isEmpty() ? "the client" : user)
-                                        + " may see.")
+                                ? who + " does not have the " + operation + " permission on " + resource + "."
+                                : "There is no " + resource + " that is visible to "
+                                        + (user.isEmpty() ? "the client" : user) + ".")
                 .asException();
     }
 

@@ -84,7 +84,7 @@ public record Rule(
     }
 
     private String addressFault() {
-        return "The address of a rule is an IP address or *, not '" + shown(address) + "'.";
+        return "The address in a rule must be an IP address or *, not '" + shown(address) + "'.";
     }
 
     private static String shown(String text) {
@@ -98,23 +98,23 @@ public record Rule(
     public @Nullable String formatFault() {
         boolean isNamed = subject.startsWith("user:") || subject.startsWith("role:");
         if (!subject.equals(ANY) && !(isNamed && User.isExternalName(subject.substring(subject.indexOf(':') + 1)))) {
-            return "A rule is for user:NAME, role:NAME or *, not for '" + shown(subject) + "'.";
+            return "The subject of a rule must be user:NAME, role:NAME or *, not '" + shown(subject) + "'.";
         }
         if (!ADDRESS.matcher(address).matches()) {
             return addressFault();
         }
         if (namespace.nameFault() != null || (kind == Resource.Kind.NAMESPACE && isPrefix)) {
-            return "A rule is for one namespace, by its full name.";
+            return "A rule must specify one namespace by its full name.";
         }
         if (kind == Resource.Kind.CLUSTER && (!name.isEmpty() || isPrefix)) {
-            return "A rule for the cluster has no name.";
+            return "A rule for the cluster must not have a resource name.";
         }
         if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES || !User.isPrintable(name)) {
-            return "The name in a rule has at most " + MAX_NAME_BYTES
+            return "The resource name in a rule must have at most " + MAX_NAME_BYTES
                     + " bytes in UTF-8 and no control characters, not '" + shown(name) + "'.";
         }
         return name.isEmpty() && !isPrefix && kind != Resource.Kind.CLUSTER
-                ? "A rule for a " + kind.word() + " needs a name or a prefix."
+                ? "A rule for a " + kind.word() + " requires a name or a prefix."
                 : null;
     }
 

@@ -90,19 +90,19 @@ public record User(
     /** Returns why there must not be such a user; null: it may be stored. */
     public @Nullable String fault() {
         if (method == Method.PASSWORD && !PLAIN.matcher(name).matches()) {
-            return "A user's name has 1 to 128 of the characters a-z A-Z 0-9 . _ @ + = -, and begins with a letter or"
-                    + " digit.";
+            return "A user name must have 1 to 128 of the characters a-z A-Z 0-9 . _ @ + = -, and start with a"
+                    + " letter or digit.";
         }
         if (!isExternalName(name)) {
-            return "The name of a user with a certificate or an identity provider has 1 to " + MAX_EXTERNAL_NAME
-                    + " printable characters, and is not *.";
+            return "The name of a user who authenticates with a certificate or an identity provider must have 1 to "
+                    + MAX_EXTERNAL_NAME + " printable characters, and must not be *.";
         }
         if (roles.size() > MAX_ROLES || !roles.stream().allMatch(User::isExternalName)) {
-            return "A user has at most " + MAX_ROLES + " roles. The name of each has 1 to " + MAX_EXTERNAL_NAME
-                    + " printable characters, and is not *.";
+            return "A user can have at most " + MAX_ROLES + " roles. A role name must have 1 to " + MAX_EXTERNAL_NAME
+                    + " printable characters, and must not be *.";
         }
         return method != Method.PASSWORD && !verifiers.isEmpty()
-                ? "Only a user with the login method password has one."
+                ? "Only users with the login method 'password' can have a password."
                 : null;
     }
 

@@ -27,7 +27,8 @@ public record Address(String host, int port) {
         String host = stripped.substring(0, colon);
         boolean isBracketed = host.startsWith("[") && host.endsWith("]");
         if (!isBracketed && host.contains(":")) {
-            throw new IllegalArgumentException("'" + stripped + "': an IPv6 address stands in brackets, [::1]:7072");
+            throw new IllegalArgumentException(
+                    "'" + stripped + "': an IPv6 address must be in brackets, such as [::1]:7072");
         }
         try {
             return new Address(

@@ -15,7 +15,7 @@ public final class CertificateAdvice {
         return "\n  millrace cert create --brokers " + hosts + " --out certs\n"
                 + brokers.stream()
                         .map(broker -> "  copy certs/" + broker.broker() + "/* to " + broker.host()
-                                + ", into the folder tls beside millrace.yaml (/etc/millrace/tls), or of the data"
+                                + ", into the tls directory next to millrace.yaml (/etc/millrace/tls) or in the data"
                                 + " directory\n")
                         .collect(Collectors.joining());
     }

@@ -85,7 +85,7 @@ public final class Forming {
         if (!silent.isEmpty()) {
             return new Decision.Wait("waiting for seeds "
                     + silent.stream().map(Address::toString).sorted().collect(Collectors.joining(", ")) + " ("
-                    + told.size() + " of " + answers.size() + " answered)");
+                    + told.size() + " of " + answers.size() + " responded)");
         }
         return allNew(self, told, newCluster);
     }
@@ -101,7 +101,8 @@ public final class Forming {
                 return Fault.of(
                         ErrorCode.WRONG_CLUSTER,
                         "seed/" + one.getKey(),
-                        "The seed belongs to cluster " + theirs + "; this broker or another seed to cluster " + cluster
+                        "The seed belongs to cluster " + theirs
+                                + ", but this broker or another seed belongs to cluster " + cluster
                                 + ". Correct cluster.seeds or cluster.id.");
             }
             cluster = theirs == null ? cluster : theirs;
@@ -109,9 +110,9 @@ public final class Forming {
                 return Fault.of(
                         ErrorCode.BROKER_ID_IN_USE,
                         "broker/" + self.peer().broker(),
-                        "The seed " + one.getKey() + " runs as broker "
+                        "The seed " + one.getKey() + " also runs as broker "
                                 + self.peer().broker()
-                                + " too, with another data directory. Give each broker a cluster.broker-id of its own.");
+                                + ", with a different data directory. Give each broker a unique cluster.broker-id.");
             }
             Address before = seen.putIfAbsent(member.peer().broker(), one.getKey());
             if (before != null) {
@@ -120,7 +121,7 @@ public final class Forming {
                         "broker/" + member.peer().broker(),
                         "The seeds " + before + " and " + one.getKey() + " are both broker "
                                 + member.peer().broker()
-                                + ". Name each broker once in cluster.seeds, and give each a cluster.broker-id of its own.");
+                                + ". List each broker only once in cluster.seeds, and give each a unique cluster.broker-id.");
             }
         }
         return null;
@@ -128,21 +129,22 @@ public final class Forming {
 
     private static Decision allNew(Member self, Map<Address, Member> told, UUID newCluster) {
         if (told.values().stream().noneMatch(member -> member.peer().isSame(self.peer()))) {
-            return new Decision.Wait("waiting for the seeds to form a cluster; this broker is not one of them");
+            return new Decision.Wait("waiting for the seeds to form a cluster; this broker is not a seed");
         }
         if (!SIZES.contains(told.size())) {
             return new Decision.Refuse(Fault.of(
                     ErrorCode.INVALID_CONFIG,
                     "cluster.seeds",
-                    "A new cluster begins with 1, 3 or 5 seeds, not " + told.size()
-                            + ": an even number survives no more failures than one less. More brokers join later."));
+                    "A new cluster requires 1, 3 or 5 seeds, not " + told.size()
+                            + ": an even number of brokers tolerates no more failures than the next lower odd number. More"
+                            + " brokers can join later."));
         }
         Set<Address> ours = new HashSet<>(self.seeds());
         for (Map.Entry<Address, Member> one : told.entrySet()) {
             if (!ours.equals(new HashSet<>(one.getValue().seeds()))) {
-                return new Decision.Wait("seed " + one.getKey() + " has another list of seeds ("
+                return new Decision.Wait("seed " + one.getKey() + " has a different seed list ("
                         + text(one.getValue().seeds()) + ") than this broker (" + text(self.seeds())
-                        + "); make cluster.seeds the same everywhere and restart");
+                        + "); set cluster.seeds to the same value on all brokers and restart them");
             }
         }
         SecurityLevel security = told.values().iterator().next().security();
@@ -156,7 +158,7 @@ public final class Forming {
         Peer decider = voters.get(0);
         if (!decider.isSame(self.peer())) {
             return new Decision.Wait("waiting for broker " + decider.broker() + " (" + decider.address()
-                    + ") to form the cluster; all " + told.size() + " seeds answered");
+                    + ") to form the cluster; all " + told.size() + " seeds responded");
         }
         UUID wanted = told.values().stream()
                 .map(Member::wantedCluster)
@@ -181,10 +183,11 @@ public final class Forming {
             return Fault.of(
                     ErrorCode.INVALID_CONFIG,
                     "security",
-                    "A new cluster that other machines reach is secured, and its brokers need certificates. Create them"
-                            + " once, then start the brokers again:" + CertificateAdvice.of(uncertified)
-                            + "Or leave the cluster open to everyone on the network: set security to off on each"
-                            + " broker.");
+                    "A new cluster that is reachable from other machines is secured by default, so its brokers need"
+                            + " certificates. Create them once, then restart the brokers:"
+                            + CertificateAdvice.of(uncertified)
+                            + "To run without authentication and allow access to everyone on the network, set security to off"
+                            + " on each broker instead.");
         }
         return Fault.of(
                 ErrorCode.INVALID_CONFIG,
@@ -195,8 +198,8 @@ public final class Forming {
                                 .map(member -> String.valueOf(member.peer().broker()))
                                 .sorted()
                                 .collect(Collectors.joining(", "))
-                        + " begin an open cluster, and the other seeds a secured one. Set security to the same value on"
-                        + " each broker, and run the same release.");
+                        + " are starting an unsecured cluster, but the other seeds are starting a secured one. Set"
+                        + " security to the same value on each broker, and run the same release.");
     }
 
     private static String text(List<Address> seeds) {

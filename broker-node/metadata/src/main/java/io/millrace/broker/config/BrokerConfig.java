@@ -44,9 +44,9 @@ public record BrokerConfig(
             grpcPort, httpPort, peers.clusterPort(), peers.raftPort(), peers.payloadPort(),
         }) {
             if (port != 0 && !used.add(port)) {
-                throw Settings.CLUSTER_PORT.refused("port " + port
-                        + " is given twice: listen.port, http.port, cluster.port, cluster.raft-port and"
-                        + " cluster.payload-port must differ");
+                throw Settings.CLUSTER_PORT.refused(
+                        "port " + port + " is used twice: listen.port, http.port, cluster.port, cluster.raft-port and"
+                                + " cluster.payload-port must differ");
             }
         }
     }
@@ -221,7 +221,7 @@ public record BrokerConfig(
             Settings.RAFT_PORT.check(raftPort);
             Settings.PAYLOAD_PORT.check(payloadPort);
             if (Set.copyOf(seeds).size() != seeds.size()) {
-                throw Settings.SEEDS.refused("names a broker twice");
+                throw Settings.SEEDS.refused("lists a broker twice");
             }
         }
 

@@ -74,10 +74,10 @@ public final class ConfigLoader {
         try {
             yaml = Files.readAllBytes(file);
         } catch (NoSuchFileException e) {
-            throw new ConfigException(ErrorCode.INVALID_CONFIG, "There is no configuration file " + file + ".");
+            throw new ConfigException(ErrorCode.INVALID_CONFIG, "The configuration file " + file + " does not exist.");
         } catch (IOException e) {
             throw new ConfigException(
-                    ErrorCode.INVALID_CONFIG, "The configuration file " + file + " cannot be read: " + e.getMessage());
+                    ErrorCode.INVALID_CONFIG, "Cannot read the configuration file " + file + ": " + e.getMessage());
         }
         folder = file.toAbsolutePath().getParent();
         return yaml(yaml, file.toString());
@@ -141,9 +141,9 @@ public final class ConfigLoader {
         Optional<String> suggestion = Spelling.closest(key, known);
         return new ConfigException(
                 ErrorCode.UNKNOWN_CONFIG,
-                "There is no setting '" + key + "' (" + origin + ")."
+                "Unknown setting '" + key + "' (" + origin + ")."
                         + suggestion.map(s -> " Did you mean '" + s + "'?").orElse("")
-                        + " docs/reference/configuration.md lists all settings.");
+                        + " See docs/reference/configuration.md for all settings.");
     }
 
     /** @throws ConfigException naming the first key that is missing or wrong */
@@ -153,8 +153,8 @@ public final class ConfigLoader {
             throw Settings.DATA_DIRECTORY.refused("is empty");
         }
         if (directory.equals("~") || directory.startsWith("~/")) {
-            throw Settings.DATA_DIRECTORY.refused(
-                    "'" + directory + "' begins with ~, which only a shell replaces: write the home directory in full");
+            throw Settings.DATA_DIRECTORY.refused("'" + directory
+                    + "' starts with ~, which only a shell expands: use the full path of the home directory");
         }
         BrokerConfig config = new BrokerConfig(
                 Path.of(directory).toAbsolutePath().normalize(),
@@ -211,7 +211,7 @@ public final class ConfigLoader {
                 new BrokerConfig.Audit(value(Settings.AUDIT_FILE), value(Settings.AUDIT_FILE_BYTES)),
                 value(Settings.STOP_GRACE));
         if (config.defaults().partitions() > config.limits().maxPartitionsPerTopic()) {
-            throw Settings.DEFAULT_PARTITIONS.refused("is above " + Settings.MAX_PARTITIONS.key());
+            throw Settings.DEFAULT_PARTITIONS.refused("exceeds " + Settings.MAX_PARTITIONS.key());
         }
         return config;
     }
@@ -271,7 +271,7 @@ public final class ConfigLoader {
         }
         String audience = value(Settings.OIDC_AUDIENCE);
         if (audience.isEmpty()) {
-            throw Settings.OIDC_AUDIENCE.refused("is empty, so tokens for other programs would be logins here");
+            throw Settings.OIDC_AUDIENCE.refused("is empty, so tokens issued for other applications would be accepted");
         }
         String authorities = value(Settings.OIDC_AUTHORITIES);
         return new BrokerConfig.Oidc(
@@ -306,7 +306,7 @@ public final class ConfigLoader {
         } catch (URISyntaxException e) {
             throw Settings.OIDC_KEYS.refused(String.valueOf(e.getMessage()));
         }
-        throw Settings.OIDC_KEYS.refused("'" + place + "' is neither a file nor an https address");
+        throw Settings.OIDC_KEYS.refused("'" + place + "' is neither a file nor an HTTPS URL");
     }
 
     private List<String> list(Setting<String> setting) {

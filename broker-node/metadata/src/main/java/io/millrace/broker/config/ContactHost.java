@@ -41,8 +41,8 @@ public final class ContactHost {
         String name = nameOf(machine);
         if (name == null) {
             LOG.warn(
-                    "The broker listens on all addresses ({}), and this machine cannot resolve its own name. Only"
-                            + " callers on this machine find it: set {} to a name that the others can resolve.",
+                    "The broker listens on all addresses ({}), but this machine cannot resolve its own host name, so"
+                            + " only local clients can connect. Set {} to a name that other machines can resolve.",
                     bound,
                     setting.key());
             return "localhost";

@@ -81,7 +81,7 @@ public enum Security {
      */
     public SecurityLevel member(SecurityLevel cluster) {
         if (this == OFF && cluster != SecurityLevel.OPEN) {
-            throw Settings.SECURITY.refused("is off, but the cluster is secured. Leave the setting out");
+            throw Settings.SECURITY.refused("is off, but the cluster is secured. Remove the setting");
         }
         if (this == BROKERS && cluster == SecurityLevel.OPEN) {
             return SecurityLevel.BROKERS;
@@ -99,8 +99,9 @@ public enum Security {
     public SecurityLevel member(SecurityLevel cluster, @Nullable SecurityLevel known) {
         SecurityLevel level = member(cluster);
         if (this == OFF && known == SecurityLevel.ALL) {
-            throw Settings.SECURITY.refused("is off, but this broker is secured. Leave the setting out. To open the"
-                    + " cluster again, first restart all brokers with security: brokers");
+            throw Settings.SECURITY.refused(
+                    "is off, but this broker is secured. Remove the setting. To disable security in the cluster,"
+                            + " first restart all brokers with security: brokers");
         }
         return this == AUTO && known != null && known.includes(level) ? known : level;
     }

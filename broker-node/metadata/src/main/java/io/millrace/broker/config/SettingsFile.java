@@ -66,7 +66,7 @@ final class SettingsFile {
                 .isError();
         text.flip();
         if (isWrong) {
-            throw refused(name + " is not UTF-8 (line "
+            throw refused(name + " is not valid UTF-8 (line "
                     + (1 + text.chars().filter(c -> c == '\n').count()) + ")");
         }
         return text.toString();
@@ -99,17 +99,17 @@ final class SettingsFile {
                     .iterator();
             Node root = documents.hasNext() ? documents.next() : null;
             if (documents.hasNext()) {
-                throw refused(name + " holds more than one document; the second begins in line "
+                throw refused(name + " contains more than one YAML document; the second starts in line "
                         + line(documents.next()) + ": remove the '---' before it");
             }
             if (root != null) {
                 readSection("", root);
             }
         } catch (MarkedYAMLException e) {
-            throw refused(name + " is not YAML: " + e.getProblem() + " (line "
+            throw refused(name + " is not valid YAML: " + e.getProblem() + " (line "
                     + (e.getProblemMark().getLine() + 1) + ")");
         } catch (YAMLException e) {
-            throw refused(name + " is not YAML: " + e.getMessage());
+            throw refused(name + " is not valid YAML: " + e.getMessage());
         }
     }
 
@@ -119,13 +119,13 @@ final class SettingsFile {
             return;
         }
         if (!(section instanceof MappingNode mapping) || section.isTwoStepsConstruction()) {
-            throw refused((path.isEmpty() ? name : path) + ": " + kind(section) + " where settings belong "
+            throw refused((path.isEmpty() ? name : path) + ": found " + kind(section) + " where settings were expected "
                     + place(section) + missingBlank(section));
         }
         for (NodeTuple tuple : mapping.getValue()) {
             if (!(tuple.getKeyNode() instanceof ScalarNode key)) {
-                throw refused(
-                        kind(tuple.getKeyNode()) + " where the name of a setting belongs " + place(tuple.getKeyNode()));
+                throw refused(kind(tuple.getKeyNode()) + " was found where a setting name was expected "
+                        + place(tuple.getKeyNode()));
             }
             readSetting(path.isEmpty() ? key.getValue() : path + "." + key.getValue(), line(key), tuple.getValueNode());
         }
@@ -134,8 +134,8 @@ final class SettingsFile {
     private void readSetting(String key, int line, Node value) {
         Integer earlier = lines.putIfAbsent(key, line);
         if (earlier != null) {
-            throw refused(key + " stands twice in " + name + ", in lines " + earlier + " and " + line
-                    + ": only one of them could count. Put its settings together, and remove the other");
+            throw refused(key + " appears twice in " + name + ", in lines " + earlier + " and " + line
+                    + ". Merge the two entries, or remove one");
         }
         if (value instanceof MappingNode || isSection(key)) {
             readSection(key, value);
@@ -157,7 +157,7 @@ final class SettingsFile {
             list.getValue().forEach(seed -> seeds.add(text(key + "[" + seeds.size() + "]", seed)));
             return String.join(",", seeds);
         }
-        throw refused(key + ": " + kind(value) + " where one value belongs " + place(value));
+        throw refused(key + ": found " + kind(value) + " where a single value was expected " + place(value));
     }
 
     /** Whether the value is empty or YAML's null. */
@@ -166,7 +166,7 @@ final class SettingsFile {
     }
 
     private static String kind(Node node) {
-        return node instanceof ScalarNode ? "a text" : node instanceof SequenceNode ? "a list" : "a section";
+        return node instanceof ScalarNode ? "a scalar" : node instanceof SequenceNode ? "a list" : "a section";
     }
 
     private String place(Node node) {
@@ -180,7 +180,7 @@ final class SettingsFile {
     /** Returns the message for a missing blank, as in {@code port:7170}, which YAML reads as a text. */
     private static String missingBlank(Node node) {
         String first = node instanceof ScalarNode scalar ? scalar.getValue().split("\\s", 2)[0] : "";
-        return first.matches("[\\w.-]+:[^:]+") ? "; '" + first + "' needs a blank behind the colon" : "";
+        return first.matches("[\\w.-]+:[^:]+") ? "; '" + first + "' needs a space after the colon" : "";
     }
 
     private static ConfigException refused(String message) {

@@ -98,7 +98,7 @@ final class FormingTest {
         Map<Address, Answer> answers = allNew(3);
         answers.put(address(2), new Answer.Silent("refused"));
         assertThat(waits(Forming.decide(fresh(1, 3), answers, CLUSTER)))
-                .isEqualTo("waiting for seeds host-2:7072 (2 of 3 answered)");
+                .isEqualTo("waiting for seeds host-2:7072 (2 of 3 responded)");
     }
 
     @Test
@@ -106,12 +106,12 @@ final class FormingTest {
         Member odd = new Member(peer(3, 103), null, seeds(2), 2, 1, SecurityLevel.OPEN, null);
         Map<Address, Answer> answers = told(fresh(1, 3), fresh(2, 3), odd);
         assertThat(waits(Forming.decide(fresh(1, 3), answers, CLUSTER)))
-                .contains("host-3:7072 has another list of seeds");
+                .contains("host-3:7072 has a different seed list");
     }
 
     @Test
     void aBrokerThatIsNoSeedWaitsForTheSeeds() {
-        assertThat(waits(Forming.decide(fresh(9, 3), allNew(3), CLUSTER))).contains("is not one of them");
+        assertThat(waits(Forming.decide(fresh(9, 3), allNew(3), CLUSTER))).contains("is not a seed");
     }
 
     @Test
@@ -155,7 +155,8 @@ final class FormingTest {
                 .isEqualTo(SecurityLevel.ALL);
         assertThat(refuses(decision(null)).message())
                 .contains("millrace cert create --brokers 3=host-3 --out certs", "security to off");
-        assertThat(refuses(decision(SecurityLevel.OPEN)).message()).contains("Brokers 3 begin an open cluster");
+        assertThat(refuses(decision(SecurityLevel.OPEN)).message())
+                .contains("Brokers 3 are starting an unsecured cluster");
     }
 
     @Test

@@ -187,7 +187,7 @@ final class ConfigLoaderTest {
         assertThatExceptionOfType(ConfigException.class)
                 .isThrownBy(
                         () -> loader().set("data-directory", "~/millrace-data").load())
-                .withMessageContaining("write the home directory in full");
+                .withMessageContaining("use the full path of the home directory");
     }
 
     @ParameterizedTest

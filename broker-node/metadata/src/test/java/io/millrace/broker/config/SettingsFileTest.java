@@ -38,7 +38,7 @@ final class SettingsFileTest {
     @Test
     void refusesWhatStandsTwice() {
         assertRefused(
-                "storage stands twice in millrace.yaml, in lines 2 and 6",
+                "storage appears twice in millrace.yaml, in lines 2 and 6",
                 "storage:",
                 "  disk-reserve: 20GiB",
                 "listen:",
@@ -46,9 +46,9 @@ final class SettingsFileTest {
                 "storage:",
                 "  scrub-rate: 1MiB");
         assertRefused(
-                "listen.port stands twice in millrace.yaml, in lines 3 and 4", "listen:", "  port: 1", "  port: 2");
+                "listen.port appears twice in millrace.yaml, in lines 3 and 4", "listen:", "  port: 1", "  port: 2");
         assertRefused(
-                "listen.port stands twice in millrace.yaml, in lines 2 and 4",
+                "listen.port appears twice in millrace.yaml, in lines 2 and 4",
                 "listen.port: 1",
                 "listen:",
                 "  port: 2");
@@ -56,7 +56,7 @@ final class SettingsFileTest {
 
     @Test
     void takesOneDocumentOnly() {
-        assertRefused("more than one document; the second begins in line 3", "---", "listen:", "  port: 7170");
+        assertRefused("more than one YAML document; the second starts in line 3", "---", "listen:", "  port: 7170");
         byte[] yaml = "---\ndata-directory: /data\n...\n".getBytes(StandardCharsets.UTF_8);
         assertThat(new ConfigLoader(8, 1L << 30).yaml(yaml, "x").load()).isEqualTo(load());
     }
@@ -75,14 +75,16 @@ final class SettingsFileTest {
         BrokerConfig config = load("cluster:", "  seeds:", "    - 127.0.0.1:7072", "    - 127.0.0.1:7172");
         assertThat(config).isEqualTo(load("cluster.seeds: 127.0.0.1:7072,127.0.0.1:7172"));
         assertThat(config.peers().seeds()).hasSize(2);
-        assertRefused("http.port: a list where one value belongs (millrace.yaml, line 2)", "http.port: [1, 2]");
+        assertRefused(
+                "http.port: found a list where a single value was expected (millrace.yaml, line 2)",
+                "http.port: [1, 2]");
     }
 
     @Test
     void namesTheLineThatIsNotUtf8() {
         assertThatExceptionOfType(ConfigException.class)
                 .isThrownBy(() -> load(StandardCharsets.ISO_8859_1, "cluster:", "  rack: Köln"))
-                .withMessage("millrace.yaml is not UTF-8 (line 3).");
+                .withMessage("millrace.yaml is not valid UTF-8 (line 3).");
     }
 
     @ParameterizedTest
@@ -90,15 +92,15 @@ final class SettingsFileTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "listen: port:7170     | listen: a text where settings belong (millrace.yaml, line 2); 'port:7170'"
-                        + " needs a blank behind the colon",
-                "listen: [1, 2]        | listen: a list where settings belong (millrace.yaml, line 2)",
-                "listen: {prot: 1}     | There is no setting 'listen.prot' (millrace.yaml, line 2). Did you mean"
+                "listen: port:7170     | listen: found a scalar where settings were expected (millrace.yaml, line 2); 'port:7170'"
+                        + " needs a space after the colon",
+                "listen: [1, 2]        | listen: found a list where settings were expected (millrace.yaml, line 2)",
+                "listen: {prot: 1}     | Unknown setting 'listen.prot' (millrace.yaml, line 2). Did you mean"
                         + " 'listen.port'?",
-                "lisen:                | There is no setting 'lisen' (millrace.yaml, line 2)",
-                "[a]: 1                | a list where the name of a setting belongs (millrace.yaml, line 2)",
-                "a: b: c               | millrace.yaml is not YAML: mapping values are not allowed here (line 2)",
-                "listen: &a {b: *a}    | where settings belong (millrace.yaml, line 2)",
+                "lisen:                | Unknown setting 'lisen' (millrace.yaml, line 2)",
+                "[a]: 1                | a list was found where a setting name was expected (millrace.yaml, line 2)",
+                "a: b: c               | millrace.yaml is not valid YAML: mapping values are not allowed here (line 2)",
+                "listen: &a {b: *a}    | where settings were expected (millrace.yaml, line 2)",
                 "listen.port: 70000    | listen.port: '70000' (millrace.yaml, line 2) is out of range",
                 "storage.segment-bytes: 10M | '10M' is ambiguous",
                 "storage.segment-bytes: 9 parsecs | unknown unit; valid units are B, KB, MB, GB, TB, KiB, MiB, GiB and"

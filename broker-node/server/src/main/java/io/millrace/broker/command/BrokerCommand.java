@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
 /** {@code broker}: starts a broker and runs until the process is asked to stop. */
 @Command(
         name = "broker",
-        description = "Starts a broker and runs until it is stopped (SIGTERM, SIGINT).",
+        description = "Start a broker and run it until it is stopped (SIGTERM, SIGINT).",
         mixinStandardHelpOptions = true,
         footer = {
             "",
@@ -46,67 +46,74 @@ import picocli.CommandLine.Spec;
                     + " cluster.seeds=a:7072,b:7072,c:7072",
             "",
             "Exit codes:",
-            "  1    no leader of the metadata was found, or a bug: the log says why",
-            "  2    the command line or a setting is wrong",
+            "  1    no metadata leader was found, or an internal error; see the log",
+            "  2    invalid command line or setting",
             "  3    out of memory",
-            "  4    the data directory is locked, or cannot be written",
-            "  5    the directory is of another cluster or broker, or of a newer format",
-            "  6    the data directory is damaged, or is none",
+            "  4    the data directory is locked or not writable",
+            "  5    the data directory belongs to another cluster or broker, or has a newer format",
+            "  6    the directory is damaged or is not a data directory",
             "  7    a port is in use",
-            "  70   halted: a write or force failed or hung, or Raft failed",
-            "  130  stopped by SIGINT (Ctrl-C), in good order",
-            "  143  stopped by SIGTERM, in good order"
+            "  70   halted: a write or fsync failed or timed out, or Raft failed",
+            "  130  clean shutdown after SIGINT (Ctrl-C)",
+            "  143  clean shutdown after SIGTERM"
         })
 public final class BrokerCommand implements Callable<Integer> {
     private static final Map<String, String> READY_FILE_FIELDS =
             Map.of("kafka", "kafkaPort", "kafka-outside", "kafkaOutsidePort", "amqp", "amqpPort");
 
-    @Option(names = "--config", paramLabel = "FILE", description = "YAML file with settings.")
+    @Option(names = "--config", paramLabel = "FILE", description = "YAML configuration file.")
     private @Nullable Path configFile;
 
     @Option(names = "--data", paramLabel = "DIR", description = "Data directory (setting data-directory).")
     private @Nullable String data;
 
-    @Option(names = "--port", paramLabel = "PORT", description = "gRPC port; 0 takes a free one (setting listen.port).")
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description = "gRPC port; 0 picks a free port (setting listen.port).")
     private @Nullable Integer port;
 
     @Option(
             names = "--http-port",
             paramLabel = "PORT",
-            description = "HTTP port; 0 takes a free one (setting http.port).")
+            description = "HTTP port; 0 picks a free port (setting http.port).")
     private @Nullable Integer httpPort;
 
     @Option(
             names = "--kafka-port",
             paramLabel = "PORT",
-            description = "Port for Kafka clients; 0 takes a free one, -1 none. Without it an open standalone broker"
-                    + " takes 9092 on loopback, if that is free (setting kafka.port).")
+            description = "Port for Kafka clients; 0 picks a free port, -1 disables it. By default, an unsecured"
+                    + " standalone broker uses 9092 on the loopback address if it is free (setting kafka.port).")
     private @Nullable Integer kafkaPort;
 
     @Option(
             names = "--amqp-port",
             paramLabel = "PORT",
-            description = "Port for RabbitMQ's clients; 0 takes a free one, -1 none. Without it an open broker takes"
-                    + " 5672 on loopback, if that is free (setting amqp.port).")
+            description =
+                    "Port for RabbitMQ clients; 0 picks a free port, -1 disables it. By default, an unsecured broker"
+                            + " uses 5672 on the loopback address if it is free (setting amqp.port).")
     private @Nullable Integer amqpPort;
 
     @Option(
             names = "--security",
             paramLabel = "auto|on|brokers|off",
-            description = "Whether clients must use TLS and log in. Without it a new broker requires that if other"
-                    + " machines reach it (setting security).")
+            description =
+                    "Whether clients must use TLS and authenticate. By default, a new broker requires both if it is"
+                            + " reachable from other machines (setting security).")
     private @Nullable String security;
 
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
-            description = "Any setting; see docs/reference/configuration.md. May be repeated.")
+            description = "Override a setting; see docs/reference/configuration.md. Can be repeated.")
     private List<String> settings = new ArrayList<>();
 
     @Option(
             names = "--ready-file",
             paramLabel = "FILE",
-            description = "Written, whole or not at all, when the broker listens: JSON with host, ports, pid, cluster.")
+            description =
+                    "JSON file with the host, ports, process ID and cluster ID, written atomically when the broker"
+                            + " is listening.")
     private @Nullable Path readyFile;
 
     @Spec
@@ -240,7 +247,7 @@ public final class BrokerCommand implements Callable<Integer> {
             try {
                 Files.deleteIfExists(file);
             } catch (IOException e) {
-                err().println("The ready file " + file + " is left behind: " + e);
+                err().println("Failed to delete the ready file " + file + ": " + e);
             }
         }
     }

@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "inspect",
-        description = "Shows what stands in a data directory and judges every frame; changes nothing.",
+        description = "Inspect a data directory and verify every log frame, without modifying anything.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
@@ -56,16 +56,16 @@ import picocli.CommandLine.Spec;
             "  millrace inspect /var/lib/millrace",
             "  millrace inspect /var/lib/millrace --frames --shard 1",
             "",
-            "Exit codes: 0 all valid; 2 command line wrong; 5 a newer format; 6 something is damaged."
+            "Exit codes: 0 all data is valid; 2 invalid command line; 5 newer data format; 6 damaged data."
         })
 public final class InspectCommand implements Callable<Integer> {
     @Parameters(paramLabel = "DIR", description = "Data directory of a broker.")
     private @Nullable Path directory;
 
-    @Option(names = "--shard", paramLabel = "N", description = "This shard alone.")
+    @Option(names = "--shard", paramLabel = "N", description = "Inspect only this shard.")
     private @Nullable Integer shard;
 
-    @Option(names = "--frames", description = "Every frame, not only the counts.")
+    @Option(names = "--frames", description = "List every frame, not only the counts.")
     private boolean listsFrames;
 
     @Spec
@@ -204,7 +204,7 @@ public final class InspectCommand implements Callable<Integer> {
         try (Stream<Path> files = Files.list(log)) {
             return files.filter(Files::isRegularFile).sorted().toList();
         } catch (IOException e) {
-            out.printf(Locale.ROOT, "  DAMAGED: the log's directory cannot be read: %s%n", e);
+            out.printf(Locale.ROOT, "  DAMAGED: cannot read the log directory: %s%n", e);
             isDamaged = true;
             return List.of();
         }
@@ -242,10 +242,12 @@ public final class InspectCommand implements Callable<Integer> {
             isNewer |= isOfNewer;
             boolean isOrphan = ShardLog.isMoved(number(file)) && !covered.has(number(file), 0);
             String verdict = isOfNewer
-                    ? "NEWER FORMAT: a newer Millrace wrote it"
+                    ? "NEWER FORMAT: written by a newer version of Millrace"
                     : isOrphan
-                            ? "a copy that nothing points to, which the next start removes"
-                            : isValid ? "valid" : isInside[0] ? "DAMAGED" : "a torn end, which the next start cuts off";
+                            ? "an unreferenced copy, which is removed at the next start"
+                            : isValid
+                                    ? "valid"
+                                    : isInside[0] ? "DAMAGED" : "a torn end, which is truncated at the next start";
             out.printf(
                     Locale.ROOT,
                     "  segment %s: %s %s, %d of %d byte(s) live, %s%n",
@@ -261,7 +263,7 @@ public final class InspectCommand implements Callable<Integer> {
                     "segment " + file.getFileName(),
                     new StorageException(StorageException.Kind.IO, e.toString(), e));
         } catch (IllegalArgumentException e) {
-            out.printf(Locale.ROOT, "  %s is no segment file%n", file.getFileName());
+            out.printf(Locale.ROOT, "  %s is not a segment file%n", file.getFileName());
         } catch (StorageException e) {
             damaged(out, "segment " + file.getFileName(), e);
         }
@@ -276,7 +278,11 @@ public final class InspectCommand implements Callable<Integer> {
     private void damaged(PrintWriter out, String what, StorageException e) {
         if (e.kind() == StorageException.Kind.NEWER_FORMAT) {
             isNewer = true;
-            out.printf(Locale.ROOT, "  NEWER FORMAT: a newer Millrace wrote the %s: %s%n", what, e.getMessage());
+            out.printf(
+                    Locale.ROOT,
+                    "  NEWER FORMAT: the %s was written by a newer version of Millrace: %s%n",
+                    what,
+                    e.getMessage());
             return;
         }
         isDamaged = true;

@@ -114,8 +114,7 @@ public final class ReplicaCopies implements AutoCloseable {
     public void order(int shard, int source) {
         String failure = wanted.order(shard, source);
         if (failure != null) {
-            throw unavailable(shard, "The shard could not be copied: " + failure)
-                    .asException();
+            throw unavailable(shard, "Failed to copy the shard: " + failure).asException();
         }
     }
 
@@ -185,10 +184,10 @@ public final class ReplicaCopies implements AutoCloseable {
             copy(next);
         } catch (IOException | FaultException | StorageException e) {
             failure = String.valueOf(e.getMessage());
-            LOG.warn("Shard {} could not be copied; it is tried again: {}", next.shard(), failure);
+            LOG.warn("Failed to copy shard {}; will retry: {}", next.shard(), failure);
         } catch (RuntimeException e) {
             failure = e.toString();
-            LOG.error("Shard {} could not be copied; it is tried again", next.shard(), e);
+            LOG.error("Failed to copy shard {}; will retry", next.shard(), e);
         } finally {
             wanted.done(next, failure);
         }
@@ -217,14 +216,14 @@ public final class ReplicaCopies implements AutoCloseable {
     private RemoteCheckpoint open(Wanted next, @Nullable String begunFrom) throws IOException {
         int leader = next.isOrdered() ? next.source() : sources.leader(next.shard());
         if (leader == LeaderTable.UNKNOWN) {
-            throw new IOException("its leader is not known");
+            throw new IOException("the leader of the shard is unknown");
         }
         int begun = begunFrom == null ? leader : sources.broker(begunFrom);
         if (begun != leader && begun != LeaderTable.UNKNOWN) {
             try {
                 return sources.open(begun, next.shard());
             } catch (IOException e) {
-                LOG.info("Shard {} is copied again: {}", next.shard(), e.getMessage());
+                LOG.info("Restarting the copy of shard {}: {}", next.shard(), e.getMessage());
             }
         }
         return sources.open(leader, next.shard());
@@ -241,7 +240,7 @@ public final class ReplicaCopies implements AutoCloseable {
             if (!download.run(checkpoint)) {
                 return;
             }
-            wanted.progress("is copied from broker " + source + ", and waits for its leader");
+            wanted.progress("was copied from broker " + source + " and is waiting for its leader");
             boolean isNeeded = next.isOrdered() || wanted.awaitBehind(shard, made, STILL_BEHIND_NANOS);
             if (wanted.isGivenUp(shard)) {
                 return;
@@ -250,7 +249,7 @@ public final class ReplicaCopies implements AutoCloseable {
             if (isUsed) {
                 installs.incrementAndGet();
                 LOG.info(
-                        "Shard {} continues from a copy of broker {}: {} bytes, {} of them read now, in {} ms",
+                        "Installed a copy of shard {} from broker {}: {} bytes, of which {} were transferred, in {} ms",
                         shard,
                         source,
                         download.totalBytes(),
@@ -258,7 +257,7 @@ public final class ReplicaCopies implements AutoCloseable {
                         TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - begun));
                 awaitGoingOn(next, checkpoint.manifest().mark().raftIndex());
             } else {
-                LOG.info("Shard {} needs no copy any more", shard);
+                LOG.info("Shard {} no longer needs to be copied", shard);
                 var unused = download.discard();
             }
         } finally {
@@ -274,7 +273,7 @@ public final class ReplicaCopies implements AutoCloseable {
         return bytes -> {
             CheckpointDownload now = running;
             if (now != null) {
-                wanted.progress("is copied from broker " + copying + ": " + (now.doneBytes() >> 20) + " of "
+                wanted.progress("is being copied from broker " + copying + ": " + (now.doneBytes() >> 20) + " of "
                         + (now.totalBytes() >> 20) + " MiB");
             }
             return !wanted.isGivenUp(shard) && pace.take(bytes);
@@ -286,7 +285,7 @@ public final class ReplicaCopies implements AutoCloseable {
      * not a member receives no entries yet.
      */
     private void awaitGoingOn(Wanted next, long mark) throws InterruptedException {
-        wanted.progress("was copied, and catches up");
+        wanted.progress("was copied and is catching up");
         long deadline = nanos.getAsLong() + GOES_ON_NANOS;
         while (!next.isOrdered()
                 && !wanted.isGivenUp(next.shard())
@@ -304,7 +303,7 @@ public final class ReplicaCopies implements AutoCloseable {
             tidy(shard);
             if (wanted.isForgotten(shard, TIDY_NANOS)
                     && Files.isDirectory(shards.paths(shard).incoming())) {
-                LOG.info("Shard {} needs no copy any more", shard);
+                LOG.info("Shard {} no longer needs to be copied", shard);
                 var unused = new CheckpointDownload(
                                 shard, shards.paths(shard), reserveBytes, DiskFiles.direct(), given(shard))
                         .discard();
@@ -320,7 +319,7 @@ public final class ReplicaCopies implements AutoCloseable {
         try {
             var unused = shards.incoming(shard).deleteReplaced(given(shard));
         } catch (StorageException e) {
-            LOG.warn("What a copy of shard {} took the place of is still there: {}", shard, e.getMessage());
+            LOG.warn("Failed to delete the files that a copy of shard {} replaced: {}", shard, e.getMessage());
         }
     }
 

@@ -117,7 +117,7 @@ final class WantedCopies {
         Wanted first = waiting.values().iterator().next();
         waiting.remove(first.shard());
         active = first;
-        progress = "is to be copied";
+        progress = "is waiting to be copied";
         return first;
     }
 
@@ -203,7 +203,7 @@ final class WantedCopies {
         if (active != null && active.shard() == shard) {
             return new CopyState(progress, why);
         }
-        return waiting.containsKey(shard) ? new CopyState("is to be copied", why) : new CopyState("", why);
+        return waiting.containsKey(shard) ? new CopyState("is waiting to be copied", why) : new CopyState("", why);
     }
 
     synchronized void close() {

@@ -59,7 +59,7 @@ final class Pools {
                 future.get();
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof Error error) {
-                    LOG.error("A task failed", error);
+                    LOG.error("Unexpected error in a background task", error);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

@@ -52,7 +52,7 @@ public final class StartedParts implements AutoCloseable {
             try {
                 part.stop().close();
             } catch (Exception e) {
-                LOG.error("Stopping {} failed", part.name(), e);
+                LOG.error("Failed to stop {}", part.name(), e);
             }
         }
     }

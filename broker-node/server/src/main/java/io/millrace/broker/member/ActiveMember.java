@@ -125,7 +125,7 @@ public final class ActiveMember implements AutoCloseable {
             BrokerStatus status = membership.peers().status(broker, nanos.getAsLong() + ASK_NANOS);
             return status.isStarting() ? LeaderBalance.Presence.STARTING : LeaderBalance.Presence.SETTLED;
         } catch (FaultException e) {
-            LOG.debug("Broker {} gets no leadership now: {}", broker, e.getMessage());
+            LOG.debug("Not transferring leadership to broker {} now: {}", broker, e.getMessage());
             return LeaderBalance.Presence.AWAY;
         }
     }
@@ -199,7 +199,7 @@ public final class ActiveMember implements AutoCloseable {
                         look.run();
                     } catch (RuntimeException e) {
                         // An exception that escapes would end the periodic checks for good.
-                        LOG.warn("A look failed; it is done again", e);
+                        LOG.warn("A periodic cluster check failed; will retry", e);
                     }
                 },
                 LOOK_MILLIS,
@@ -240,8 +240,8 @@ public final class ActiveMember implements AutoCloseable {
             }
         } catch (TimeoutException e) {
             LOG.warn(
-                    "Broker {} serves, but is not registered: a majority of the metadata's brokers is unreachable. It"
-                            + " retries until it is registered.",
+                    "Broker {} is running but is not registered, because a majority of the metadata replicas is"
+                            + " unreachable; will retry",
                     entry.id());
             var unused = started.outcome().thenAccept(refusal -> refusal.ifPresent(onRefusal));
         } catch (ExecutionException e) {
@@ -269,11 +269,11 @@ public final class ActiveMember implements AutoCloseable {
         }
         ClusterImage image = view.image();
         if (!follower.isCurrent()) {
-            reasons.add("the metadata is not followed from its leader");
+            reasons.add("the metadata is not in sync with its leader");
         }
         for (int shard : own.shards().ids()) {
             if (membership.leaders().broker(shard) == LeaderTable.UNKNOWN) {
-                reasons.add("shard/" + shard + " has no leader that is known here");
+                reasons.add("shard/" + shard + " has no known leader");
             } else if (!isReady(shard)) {
                 reasons.add("shard/" + shard + " has not caught up with its leader yet");
             }
@@ -281,7 +281,7 @@ public final class ActiveMember implements AutoCloseable {
         for (ShardEntry shard : image.shards().values()) {
             if (shard.replicas().contains(membership.self().broker())
                     && !own.shards().ids().contains(shard.id())) {
-                reasons.add("shard/" + shard.id() + " is to have a replica here, and has none yet");
+                reasons.add("shard/" + shard.id() + " is assigned to this broker, but its replica does not exist yet");
             }
         }
         return reasons;

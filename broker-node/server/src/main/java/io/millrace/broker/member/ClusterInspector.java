@@ -77,7 +77,7 @@ record ClusterInspector(
 
     private static String damage(int shard, int broker, int extents) {
         return "Shard " + shard + " on broker " + broker + " has " + extents + " damaged extent"
-                + (extents == 1 ? "" : "s") + ", to be fetched from another replica.";
+                + (extents == 1 ? "" : "s") + ", which will be repaired from another replica.";
     }
 
     /** Returns the pending moves. A move whose last attempt failed has the reason. */
@@ -93,7 +93,7 @@ record ClusterInspector(
         View view = new View(true, statuses.keySet(), statuses, List.of(), List.of());
         List<String> problems = new ArrayList<>();
         if (image.clusterId() == null) {
-            problems.add("The cluster is not formed yet: it waits until all of its seeds have answered.");
+            problems.add("The cluster is not formed yet: it is waiting for all seeds to respond.");
         }
         Set<Integer> expected = new TreeSet<>();
         image.shards().values().forEach(shard -> expected.addAll(shard.replicas()));
@@ -102,7 +102,7 @@ record ClusterInspector(
         for (BrokerEntry entry : image.brokers().values()) {
             int broker = entry.id();
             if (entry.state() != BrokerEntry.State.REMOVED && !view.reachable().contains(broker)) {
-                problems.add("Broker " + broker + " does not answer.");
+                problems.add("Broker " + broker + " is not responding.");
             }
         }
         problems.addAll(MissingListeners.problems(image.brokers().values()));
@@ -127,7 +127,7 @@ record ClusterInspector(
             states.forEach((broker, state) -> {
                 if (!state.quarantined().isEmpty()) {
                     problems.add(
-                            "Shard " + shard.id() + " is out of use on broker " + broker + ": " + state.quarantined());
+                            "Shard " + shard.id() + " is quarantined on broker " + broker + ": " + state.quarantined());
                 } else if (state.copy().isActive()) {
                     problems.add("Shard " + shard.id() + " on broker " + broker + " "
                             + state.copy().copying() + ".");
@@ -144,7 +144,8 @@ record ClusterInspector(
             });
             for (int broker : shard.replicas()) {
                 if (view.reachable().contains(broker) && !states.containsKey(broker)) {
-                    problems.add("Broker " + broker + " has no replica of shard " + shard.id() + ", but should.");
+                    problems.add("Shard " + shard.id() + " is assigned to broker " + broker
+                            + ", which has no replica of it.");
                 }
             }
         }

@@ -95,7 +95,7 @@ final class LeaderBalance {
     void look() {
         long now = nanos.getAsLong();
         if (shards.stalledNanos(now) > STALLED_NANOS) {
-            LOG.warn("The disk does not answer: others are to lead what is led here");
+            LOG.warn("The disk is not responding; transferring leadership to other brokers");
             handOver(TimeUnit.MILLISECONDS.toNanos(2 * TRANSFER_MILLIS));
             return;
         }
@@ -146,13 +146,17 @@ final class LeaderBalance {
         try {
             shards.raft().transfer(shard, target, timeoutMillis).get(timeoutMillis + 500, TimeUnit.MILLISECONDS);
             LOG.info(
-                    "Handed shard {} over to broker {} in {} ms",
+                    "Transferred leadership of shard {} to broker {} in {} ms",
                     shard,
                     target.brokerId(),
                     TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - start));
             return true;
         } catch (ExecutionException | TimeoutException | FaultException e) {
-            LOG.info("Shard {} was not handed over to broker {}: {}", shard, target.brokerId(), e.getMessage());
+            LOG.info(
+                    "Failed to transfer leadership of shard {} to broker {}: {}",
+                    shard,
+                    target.brokerId(),
+                    e.getMessage());
             return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -188,7 +192,7 @@ final class LeaderBalance {
             for (RaftVoter target : targets) {
                 long left = TimeUnit.NANOSECONDS.toMillis(deadline - nanos.getAsLong());
                 if (left <= 0) {
-                    LOG.warn("No time is left to hand over leadership: the others elect by themselves");
+                    LOG.warn("Timed out transferring leadership; the other brokers will elect new leaders");
                     return;
                 }
                 // Another leader that was elected meanwhile is as good.
@@ -210,7 +214,7 @@ final class LeaderBalance {
         try {
             shards.raft().stepDown(shard);
         } catch (FaultException e) {
-            LOG.info("Shard {} is closed already: {}", shard, e.getMessage());
+            LOG.info("Shard {} is already closed: {}", shard, e.getMessage());
         }
     }
 }

@@ -204,8 +204,8 @@ public final class Membership implements AutoCloseable {
             throw Fault.of(
                             ErrorCode.INVALID_CONFIG,
                             "tls.certificate",
-                            "The cluster is secured, and this broker has no certificate. Create one where the cluster's"
-                                    + " ca.key is, then start the broker again:"
+                            "The cluster is secured, but this broker has no certificate. Create one on the machine that has"
+                                    + " the cluster's ca.key, then restart the broker:"
                                     + CertificateAdvice.of(List.of(me.peer())))
                     .asException();
         }
@@ -215,7 +215,7 @@ public final class Membership implements AutoCloseable {
         LOG.info(
                 "Broker {} is {} cluster {}",
                 me.peer().broker(),
-                agreed.contains(me.peer()) ? "one of the first of" : "to join",
+                agreed.contains(me.peer()) ? "a founding member of" : "joining",
                 agreed.clusterId());
         return agreed;
     }
@@ -237,7 +237,7 @@ public final class Membership implements AutoCloseable {
                     Fault.of(
                             ErrorCode.PORT_IN_USE,
                             "port/" + config.peers().payloadPort(),
-                            e.getMessage() + ". Stop the process that has the port, or set cluster.payload-port."),
+                            e.getMessage() + ". Stop the process that uses the port, or set cluster.payload-port."),
                     e);
         }
     }
@@ -247,7 +247,7 @@ public final class Membership implements AutoCloseable {
             return peers.status(broker, nanos.getAsLong() + LOG_END_NANOS).replicas().stream()
                     .collect(Collectors.toMap(ReplicaState::shard, ReplicaState::logEnd));
         } catch (FaultException e) {
-            LOG.info("Broker {} does not say how far its logs reach: {}", broker, e.getMessage());
+            LOG.info("Failed to get the log end positions of broker {}: {}", broker, e.getMessage());
             return Map.of();
         }
     }
@@ -295,13 +295,13 @@ public final class Membership implements AutoCloseable {
 
         @Override
         public void silent(int broker) {
-            LOG.info("Nothing is heard of broker {}: connections to it are closed", broker);
+            LOG.info("Broker {} is not responding; closing the connections to it", broker);
             silent.silent(broker);
         }
 
         @Override
         public void died(int broker) {
-            LOG.info("Broker {} has ended: its port is closed", broker);
+            LOG.info("Broker {} is down: its port is closed", broker);
             leaders.gone(broker);
             RatisHost host = raft;
             if (host != null) {

@@ -28,9 +28,9 @@ public final class MissingListeners {
                     .filter(broker -> broker.listener(name) == null)
                     .toList();
             if (without.size() < brokers.size()) {
-                without.forEach(broker -> problems.add("Kafka clients cannot reach broker " + broker.id()
-                        + ", nor the partitions that it leads: " + setting
-                        + " is set on other brokers, but not there."));
+                without.forEach(broker -> problems.add(
+                        "Kafka clients cannot reach broker " + broker.id() + " or the partitions that it leads: "
+                                + setting + " is set on other brokers, but not on this one."));
             }
         });
         problems.sort(null);

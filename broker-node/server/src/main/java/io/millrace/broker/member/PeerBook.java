@@ -110,15 +110,14 @@ final class PeerBook {
             return Fault.of(
                     ErrorCode.STALE_BROKER,
                     "broker/" + broker,
-                    "Broker " + broker
-                            + " has come back with another data directory since; this one is not taken again."
-                            + " Start the broker on an empty directory.");
+                    "This data directory is outdated: broker " + broker
+                            + " has since rejoined with another one. Start the broker with an empty data directory.");
         }
         return entry.state() == BrokerEntry.State.REMOVED
                 ? Fault.of(
                         ErrorCode.STALE_BROKER,
                         "broker/" + broker,
-                        "Broker " + broker + " was removed from the cluster; its id is not used again.")
+                        "Broker " + broker + " was removed from the cluster, and its ID cannot be reused.")
                 : null;
     }
 }

@@ -129,7 +129,7 @@ final class Registration implements AutoCloseable {
         }
         checkFormats(metadata.brokers().register(entry));
         if (old != null) {
-            LOG.warn("Broker {} is back with a new data directory: its replicas of before are given up", entry.id());
+            LOG.warn("Broker {} rejoined with a new data directory; its previous replicas are removed", entry.id());
         }
         outcome.complete(Optional.empty());
     }
@@ -140,9 +140,9 @@ final class Registration implements AutoCloseable {
             throw Fault.of(
                             ErrorCode.NEWER_FORMAT,
                             "cluster/" + image.clusterId(),
-                            "The cluster writes formats " + image.formats()
-                                    + " since its last upgrade was finalised; this" + " broker knows them up to "
-                                    + Formats.NEWEST + ". Update the broker.")
+                            "The cluster has used formats " + image.formats()
+                                    + " since its last upgrade was finalised, but this broker supports only formats up to "
+                                    + Formats.NEWEST + ". Upgrade the broker.")
                     .asException();
         }
     }
@@ -154,8 +154,8 @@ final class Registration implements AutoCloseable {
             throw Fault.of(
                             ErrorCode.BROKER_ID_IN_USE,
                             "broker/" + old.broker(),
-                            "Broker " + old.broker() + " runs at " + old.address()
-                                    + " with a data directory of its own. Give this one another cluster.broker-id.")
+                            "Broker " + old.broker() + " is already running at " + old.address()
+                                    + " with a different data directory. Use another cluster.broker-id for this broker.")
                     .asException();
         }
     }

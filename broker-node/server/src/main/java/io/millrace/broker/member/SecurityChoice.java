@@ -55,8 +55,8 @@ public record SecurityChoice(BrokerConfig config, DataDirectory directory) {
             return initial;
         }
         LOG.warn(
-                "The cluster was secured after this data directory was last used, so this broker is secured, too."
-                        + " Set security to {} in its configuration.",
+                "The cluster was secured after this data directory was last used, so this broker is now secured"
+                        + " too. Set security to {} in its configuration.",
                 others == SecurityLevel.ALL ? "on" : "brokers");
         return others;
     }

@@ -92,8 +92,8 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
             }
             if (nanos.getAsLong() - sayNanos >= 0) {
                 LOG.info(
-                        "Waiting for a majority of the seeds to say whether the cluster is secured ({} of {} answered)."
-                                + " Start them, or set security to on, brokers or off.",
+                        "Waiting for a majority of the seeds to report whether the cluster is secured ({} of {}"
+                                + " responded). Start them, or set security to on, brokers or off.",
                         answered,
                         seeds.size());
                 sayNanos = nanos.getAsLong() + SAY_AGAIN_NANOS;
@@ -117,7 +117,7 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
             var unused = new CountDownLatch(1).await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(Fault.of(ErrorCode.CANCELLED, "", "The start was cut off."), e);
+            throw new FaultException(Fault.of(ErrorCode.CANCELLED, "", "Startup was interrupted."), e);
         }
     }
 }

@@ -38,18 +38,22 @@ public final class BrokerMetrics {
     private BrokerMetrics() {}
 
     public static void scrub(Metrics metrics, Scrub scrub) {
-        metrics.counter("millrace.scrub.bytes", "Bytes that the scrub has read since the start", scrub::bytes);
-        metrics.counter("millrace.scrub.passes", "Passes of the scrub that ended since the start", scrub::passes);
+        metrics.counter(
+                "millrace.scrub.bytes", "Bytes read by the data scrubber since the broker started", scrub::bytes);
+        metrics.counter("millrace.scrub.passes", "Scrub passes completed since the broker started", scrub::passes);
         metrics.gauge(
                 "millrace.scrub.last.pass.seconds",
-                "When the last pass of the scrub ended, seconds since the epoch; 0: none since the start",
+                "End of the last scrub pass, in seconds since the epoch; 0 if no pass has completed since the"
+                        + " broker started",
                 scrub::lastPassSeconds);
     }
 
     public static Fetches.ReadListener reads(Metrics metrics) {
-        LongConsumer times = metrics.times("millrace.fetch", "Reading one answer, without the wait for records");
+        LongConsumer times =
+                metrics.times("millrace.fetch", "Time to read one fetch response, excluding the wait for new records");
         LongAdder all = new LongAdder();
-        metrics.counter("millrace.fetch.bytes", "Bytes of record batches read for clients since the start", all::sum);
+        metrics.counter(
+                "millrace.fetch.bytes", "Bytes of record batches read for clients since the broker started", all::sum);
         return (bytes, nanos) -> {
             times.accept(nanos);
             all.add(bytes);
@@ -59,41 +63,43 @@ public final class BrokerMetrics {
     public static void stalls(Metrics metrics, GroupWatch groups, QueueDispatch queues) {
         metrics.counter(
                 "millrace.group.stalls",
-                "How often a partition had records for a group, its owner had nothing in hand, and nothing was"
-                        + " delivered",
+                "Delivery stalls in consumer groups: a partition had records and its consumer was idle, but"
+                        + " nothing was delivered",
                 groups::stalls);
         metrics.counter(
                 "millrace.queue.stalls",
-                "How often a partition had messages, workers wanted some, and none was handed out for 5 s",
+                "Delivery stalls in queues: a partition had ready messages and waiting workers, but nothing was"
+                        + " delivered for 5 s",
                 queues::stalls);
     }
 
     public static void tls(Metrics metrics, BrokerTls tls, Time time) {
         metrics.gauge(
                 "millrace.certificate.expires.seconds",
-                "Time until the broker's certificate or one of its authorities expires",
+                "Time until the broker's certificate or one of its CA certificates expires",
                 () -> Duration.between(time.instant(), tls.end()).toSeconds());
-        metrics.gauge("millrace.plaintext.clients", "Connections that clients opened without TLS", tls::plain);
+        metrics.gauge("millrace.plaintext.clients", "Client connections without TLS", tls::plain);
         metrics.gauge(
-                "millrace.plaintext.brokers", "Connections that other brokers opened without TLS", tls.peers()::plain);
+                "millrace.plaintext.brokers", "Incoming inter-broker connections without TLS", tls.peers()::plain);
     }
 
     public static void indexes(Metrics metrics, IndexMemory memory) {
         metrics.gauge(
-                "millrace.index.memory.bytes",
-                "Memory of the indexes of all shards, outside the heap",
-                memory::usedBytes);
+                "millrace.index.memory.bytes", "Off-heap memory used by the indexes of all shards", memory::usedBytes);
     }
 
     public static void core(Metrics metrics, Core core, OwnReplicas own) {
         DiskSpace space = core.appends().space();
-        metrics.gauge("millrace.disk.usable.bytes", "Free bytes of the data directory's file system", space::usable);
         metrics.gauge(
-                "millrace.disk.full", "1 while appends are refused for want of space", () -> space.isFull() ? 1 : 0);
-        metrics.gauge("millrace.fetch.waiting", "Fetch requests that wait for records", core.fetches()::waiting);
+                "millrace.disk.usable.bytes", "Free bytes on the file system of the data directory", space::usable);
+        metrics.gauge(
+                "millrace.disk.full",
+                "1 if writes are rejected because the disk is full",
+                () -> space.isFull() ? 1 : 0);
+        metrics.gauge("millrace.fetch.waiting", "Fetch requests waiting for new records", core.fetches()::waiting);
         metrics.shardGauge(
                 "millrace.shard.leading",
-                "1 where this broker is the shard's ready leader",
+                "1 if this broker is the leader of the shard and is ready",
                 ShardEntry.METADATA_SHARD,
                 () -> own.leads(ShardEntry.METADATA_SHARD) ? 1 : 0);
         admission(metrics, core.admission());
@@ -102,25 +108,25 @@ public final class BrokerMetrics {
     private static void admission(Metrics metrics, Admission admission) {
         metrics.counter(
                 "millrace.inflight.disconnects",
-                "Slow clients that were disconnected because others waited for their memory",
+                "Slow clients that were disconnected because they held memory that other clients were waiting for",
                 admission::disconnects);
         for (Lane lane : Lane.values()) {
             String name = lane.name().toLowerCase(Locale.ROOT);
             metrics.gauge(
                     "millrace.inflight.bytes",
-                    "Bytes of requests and responses held now",
+                    "Bytes of requests and responses currently held in memory",
                     "lane",
                     name,
                     () -> admission.usedBytes(lane));
             metrics.gauge(
                     "millrace.inflight.limit.bytes",
-                    "Bytes of requests and responses that may be held",
+                    "Maximum bytes of requests and responses that can be held in memory",
                     "lane",
                     name,
                     () -> admission.limitBytes(lane));
             metrics.gauge(
                     "millrace.inflight.waiting",
-                    "Requests that wait for memory",
+                    "Requests waiting for memory",
                     "lane",
                     name,
                     () -> admission.waiting(lane));
@@ -130,16 +136,16 @@ public final class BrokerMetrics {
     public static void authentication(Metrics metrics, AuditLines lines, Logins logins, UnreadyClients clients) {
         metrics.counter(
                 "millrace.audit.failures",
-                "Lines of the audit log that could not be written to its file, since the start",
+                "Audit events that could not be written to the audit log file since the broker started",
                 lines::failures);
         metrics.counter(
                 "millrace.oidc.key.failures",
-                "Times that the keys of the identity provider could not be read, since the start",
+                "Failed attempts to read the keys of the identity provider since the broker started",
                 logins::keyFailures);
         for (UnreadyClients.Reason reason : UnreadyClients.Reason.values()) {
             metrics.counter(
                     "millrace.unready.calls",
-                    "Calls that the broker would refuse with security: on, by reason",
+                    "Requests that the broker would reject if security were on, by reason",
                     "reason",
                     reason.name().toLowerCase(Locale.ROOT),
                     () -> clients.sum(reason));
@@ -149,99 +155,109 @@ public final class BrokerMetrics {
     public static void pendingLogins(Metrics metrics, PendingLogins pending) {
         metrics.gauge(
                 "millrace.connections.without.login",
-                "Connections whose clients must log in, and have not yet",
+                "Connections that are required to authenticate and have not done so yet",
                 pending::count);
         metrics.counter(
                 "millrace.connections.without.login.closed",
-                "Connections that were closed because their clients did not log in, since the start",
+                "Connections closed because they did not authenticate, since the broker started",
                 pending::closed);
     }
 
     public static void clients(Metrics metrics, GrpcServer grpc, ConnectionLimit connections, ConnectionBudget budget) {
         metrics.gauge(
-                "millrace.connections.limit", "Client connections that the limit of open files allows", budget::limit);
-        metrics.gauge("millrace.grpc.calls", "Calls that are open", grpc::openCalls);
-        metrics.gauge("millrace.grpc.connections", "Connections that are open at the gRPC port", connections::open);
+                "millrace.connections.limit",
+                "Maximum number of client connections that the open file limit allows",
+                budget::limit);
+        metrics.gauge("millrace.grpc.calls", "Active gRPC calls", grpc::openCalls);
+        metrics.gauge("millrace.grpc.connections", "Open connections on the gRPC port", connections::open);
         metrics.counter(
                 "millrace.grpc.connections.refused",
-                "Connections closed at once since the start, because of limits.connections or"
-                        + " limits.connections-per-address",
+                "gRPC connections rejected by limits.connections or limits.connections-per-address since the"
+                        + " broker started",
                 connections::refused);
-        metrics.gauge(
-                "millrace.grpc.arriving.bytes", "Of requests that have not arrived completely", grpc::arrivingBytes);
+        metrics.gauge("millrace.grpc.arriving.bytes", "Bytes of partially received gRPC requests", grpc::arrivingBytes);
         metrics.gauge(
                 "millrace.grpc.answer.bytes",
-                "Of answers that clients have not taken yet, those to fetches aside",
+                "Bytes of gRPC responses that clients have not read yet, excluding fetch responses",
                 grpc::answerBytes);
     }
 
     public static void clocks(Metrics metrics, ShardTimes times) {
         metrics.gauge(
                 "millrace.clock.ahead.seconds",
-                "This machine's clock against that of a majority of the brokers; negative: it is behind",
+                "Offset of the system clock from the clocks of a majority of the brokers; negative if it is behind",
                 times::aheadSeconds);
     }
 
     public static void compactions(Metrics metrics, Compactions compactions) {
-        metrics.gauge("millrace.compactions", "Partitions that are being compacted here", compactions::busy);
+        metrics.gauge("millrace.compactions", "Partitions that are being compacted on this broker", compactions::busy);
         metrics.counter(
                 "millrace.compaction.rounds",
-                "Rounds of compaction that have taken records out, since the start",
+                "Compaction rounds that removed records since the broker started",
                 compactions::rounds);
         metrics.counter(
                 "millrace.compaction.records",
-                "Records that compaction has taken out since the start",
+                "Records removed by compaction since the broker started",
                 compactions::records);
     }
 
     public static void copies(Metrics metrics, ReplicaCopies copies, OpenShards shards) {
         metrics.gauge(
-                "millrace.copies", "Shards that are being copied from other brokers, or are to be", copies::active);
+                "millrace.copies",
+                "Shards that are being copied from other brokers or are waiting to be copied",
+                copies::active);
         metrics.counter(
                 "millrace.refills",
-                "Damaged replicas that were rebuilt from other brokers since the start",
+                "Damaged replicas rebuilt from other brokers since the broker started",
                 shards::refills);
         metrics.counter(
                 "millrace.copies.installed",
-                "Copies that took the place of a replica here since the start",
+                "Shard copies that replaced a local replica since the broker started",
                 copies::installs);
         metrics.counter(
                 "millrace.copies.read.bytes",
-                "Bytes that were copied from other brokers since the start",
+                "Bytes of shard copies read from other brokers since the broker started",
                 copies::readBytes);
     }
 
     public static void forwarded(Metrics metrics, ForwardedTraffic traffic) {
         metrics.counter(
                 "millrace.forwarded.requests",
-                "Requests of clients passed on to other brokers since the start",
+                "Client requests forwarded to other brokers since the broker started",
                 traffic::requests);
-        metrics.counter("millrace.forwarded.failures", "Those that the other broker did not answer", traffic::failures);
         metrics.counter(
-                "millrace.forwarded.bytes", "Bytes of requests passed on and of answers passed back", traffic::bytes);
+                "millrace.forwarded.failures",
+                "Forwarded requests that received no response from the other broker",
+                traffic::failures);
+        metrics.counter("millrace.forwarded.bytes", "Bytes of forwarded requests and their responses", traffic::bytes);
     }
 
     public static void members(Metrics metrics, Membership joined, OpenShards shards) {
         metrics.counter(
-                "millrace.elections", "Leaders of a new term, of any shard, heard of", joined.leaders()::elections);
+                "millrace.elections",
+                "Leader elections observed by this broker, across all shards",
+                joined.leaders()::elections);
         metrics.gauge(
-                "millrace.brokers.connected", "Other brokers that this one has a stream to", joined::connectedBrokers);
+                "millrace.brokers.connected",
+                "Other brokers that this broker is connected to",
+                joined::connectedBrokers);
         metrics.counter(
                 "millrace.payload.pushed.bytes",
-                "Payload sent to followers as it was appended here, since the start",
+                "Bytes of record data pushed to followers on append, since the broker started",
                 () -> joined.payloads(PeerStats::sentBytes));
         metrics.counter(
                 "millrace.payload.pulls",
-                "Payloads asked for because they did not come by themselves, since the start",
+                "Requests to other brokers for record data that was not pushed to this broker, since the broker"
+                        + " started",
                 () -> joined.payloads(PeerStats::pullsAsked));
         metrics.counter(
                 "millrace.payload.pulled.bytes",
-                "Payload sent to others who asked for it, since the start",
+                "Bytes of record data sent to other brokers on request, since the broker started",
                 () -> joined.payloads(PeerStats::servedBytes));
         shards.ids()
                 .forEach(id -> metrics.shardGauge(
                         "millrace.shard.leader",
-                        "Broker that leads the shard, as heard here; -1: unknown",
+                        "ID of the shard's leader as known to this broker; -1 if unknown",
                         id,
                         () -> joined.leaders().broker(id)));
     }

@@ -86,16 +86,26 @@ public final class Sampler {
         this.lastNanos = nanos.getAsLong();
         this.lastLookNanos = lastNanos;
         this.restUntilNanos = lastNanos;
-        lagRecords = metrics.gauges("millrace.group.lag.records", "Records that the group has not committed yet");
-        lagBytes =
-                metrics.gauges("millrace.group.lag.bytes", "Their bytes, by the mean size of the partition's records");
-        lagSeconds = metrics.gauges("millrace.group.lag.seconds", "How long ago the oldest of them was written");
-        topicRecords = metrics.gauges("millrace.topic.records", "Records stored, of partitions led here");
-        topicBytes = metrics.gauges("millrace.topic.bytes", "Bytes stored of one replica, of partitions led here");
+        lagRecords = metrics.gauges(
+                "millrace.group.lag.records", "Consumer lag in records: records that the group has not committed yet");
+        lagBytes = metrics.gauges(
+                "millrace.group.lag.bytes",
+                "Consumer lag in bytes, estimated from the average record size of each partition");
+        lagSeconds = metrics.gauges(
+                "millrace.group.lag.seconds",
+                "Consumer lag in seconds: the age of the oldest record that the group has not committed");
+        topicRecords =
+                metrics.gauges("millrace.topic.records", "Records stored in the partitions that this broker leads");
+        topicBytes = metrics.gauges(
+                "millrace.topic.bytes", "Bytes stored in the partitions that this broker leads, for one replica");
         topicAppended = metrics.gauges(
-                "millrace.topic.appended.records", "Records appended since the start, to partitions led here");
-        queuePending = metrics.gauges("millrace.queue.pending.messages", "Messages not done, of partitions led here");
-        queueDead = metrics.gauges("millrace.queue.dead.messages", "Messages that lie aside, of partitions led here");
+                "millrace.topic.appended.records",
+                "Records appended to the partitions that this broker leads, since the broker started");
+        queuePending = metrics.gauges(
+                "millrace.queue.pending.messages",
+                "Messages that are not completed yet, in the partitions that this broker leads");
+        queueDead = metrics.gauges(
+                "millrace.queue.dead.messages", "Dead-lettered messages in the partitions that this broker leads");
     }
 
     public void start(ScheduledExecutorService timers) {
@@ -114,7 +124,7 @@ public final class Sampler {
             history.take(time.millis(), figures(now));
             lastNanos = now;
         } catch (RuntimeException e) {
-            LOG.error("Figures could not be taken; it is tried again", e);
+            LOG.error("Failed to collect metrics; will retry", e);
         }
     }
 
@@ -144,7 +154,7 @@ public final class Sampler {
         try {
             return look.get();
         } catch (FaultException e) {
-            LOG.debug("Some figures stay as they were: {}", e.getMessage());
+            LOG.debug("Keeping the previous values of some metrics: {}", e.getMessage());
             return before;
         }
     }

@@ -21,7 +21,7 @@ public final class Halt implements FailStop {
 
     @Override
     public void fail(String what, Throwable cause) {
-        LOG.error("HALT: durability cannot be promised any more: {}", what, cause);
+        LOG.error("HALT: durability can no longer be guaranteed: {}", what, cause);
         Thread killer = new Thread(Halt::killLater, "killer");
         killer.setDaemon(true);
         killer.start();
@@ -39,7 +39,7 @@ public final class Halt implements FailStop {
         try {
             Process unused = new ProcessBuilder("sh", "-c", wait + " || " + kill).start();
         } catch (IOException e) {
-            LOG.warn("The process may not end: no command can be started to kill it", e);
+            LOG.warn("Failed to start the watchdog that kills the process; the process may not exit", e);
         }
     }
 }

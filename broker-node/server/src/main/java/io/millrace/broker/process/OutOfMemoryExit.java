@@ -27,8 +27,8 @@ public final class OutOfMemoryExit extends TurboFilter implements Thread.Uncaugh
     public static void install() {
         OutOfMemoryExit watch = new OutOfMemoryExit(() -> {
             System.err.println(
-                    "Out of memory: the broker ends, for it is in no known state. Give it more (MILLRACE_HEAP),"
-                            + " or lower limits.bytes-in-flight.");
+                    "Out of memory: the broker is exiting because its state may be inconsistent. Increase the heap"
+                            + " (MILLRACE_HEAP), or lower limits.bytes-in-flight.");
             Runtime.getRuntime().halt(ExitCode.OUT_OF_MEMORY.number());
         });
         Thread.setDefaultUncaughtExceptionHandler(watch);
@@ -40,7 +40,8 @@ public final class OutOfMemoryExit extends TurboFilter implements Thread.Uncaugh
     @Override
     public void uncaughtException(Thread thread, Throwable failure) {
         exitAfter(failure);
-        LoggerFactory.getLogger(OutOfMemoryExit.class).error("Thread {} ended by a bug", thread.getName(), failure);
+        LoggerFactory.getLogger(OutOfMemoryExit.class)
+                .error("Uncaught exception in thread {}", thread.getName(), failure);
     }
 
     @Override

@@ -72,7 +72,7 @@ public final class BackgroundWork {
 
     /** Copies dead messages when they die. A periodic pass copies those that a failure or a former leader has left. */
     private static void copyDeadLetters(DeadLetters letters, Changes changes, ScheduledExecutorService timers) {
-        String what = "Copying dead messages";
+        String what = "Copying dead-lettered messages";
         long timeoutNanos = CoreParts.METADATA_TIMEOUT.toNanos();
         changes.onDeath(new DeadLetterTrigger(
                 letters::isCopied, topic -> attempt(what, () -> letters.copy(topic, timeoutNanos)), timers)::died);
@@ -92,7 +92,7 @@ public final class BackgroundWork {
                 LISTENERS_EVERY,
                 LISTENERS_EVERY,
                 timers,
-                "Checking the listeners of Kafka's clients",
+                "Checking the Kafka listeners",
                 () -> problems.of(
                                 MissingListeners.problems(view.image().brokers().values()))
                         .forEach(LOG::warn));
@@ -108,7 +108,7 @@ public final class BackgroundWork {
         try {
             task.run();
         } catch (RuntimeException e) {
-            LOG.error("{} failed; it is tried again", what, e);
+            LOG.error("{} failed; will retry", what, e);
         }
     }
 }

@@ -131,7 +131,7 @@ public record CoreParts(
                 validation,
                 environment.time(),
                 nanos,
-                metrics.times("millrace.produce", "From a batch's arrival to its acknowledgement"));
+                metrics.times("millrace.produce", "Time from the arrival of a batch to its acknowledgement"));
         PlainRecords plain = new PlainRecords(partitions, topics, appends, environment.time(), nanos);
         QueueAdmin queues = new QueueAdmin(shared, partitions, toShards, environment.random(), nanos);
         Groups groups = new Groups(partitions, toShards, environment.random());

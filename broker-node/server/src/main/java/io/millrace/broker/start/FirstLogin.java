@@ -20,8 +20,8 @@ final class FirstLogin {
         String address = (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
         return """
 
-                This broker is secured: clients use TLS and log in. It has no users yet. Create an administrator here, as
-                the user that runs the broker:
+                This broker is secured: clients must use TLS and authenticate. No users exist yet. Create an administrator on
+                this machine, as the user that runs the broker:
                   %smillrace user create ann --admin
                 Then log in from any machine%s:
                   millrace context set millrace --bootstrap %s%s --server-name millrace --use

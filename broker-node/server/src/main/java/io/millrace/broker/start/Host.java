@@ -119,16 +119,17 @@ public record Host(
             throw Fault.of(
                             ErrorCode.INVALID_CONFIG,
                             directory.root().toString(),
-                            "The data directory is of a member of cluster "
-                                    + directory.identity().clusterId() + ", and cluster.seeds is empty. Set it.")
+                            "The data directory belongs to a member of cluster "
+                                    + directory.identity().clusterId()
+                                    + ", but cluster.seeds is empty. Set cluster.seeds.")
                     .asException();
         }
         if (directory.formation() == null && directory.hadShards() && !isStandalone) {
             throw Fault.of(
                             ErrorCode.WRONG_CLUSTER,
                             directory.root().toString(),
-                            "The data directory is of a standalone broker: it cannot become a member of a"
-                                    + " cluster. Leave cluster.seeds out, or choose an empty directory (--data).")
+                            "The data directory belongs to a standalone broker, which cannot become a member of a cluster."
+                                    + " Remove cluster.seeds, or choose an empty directory (--data).")
                     .asException();
         }
     }

@@ -206,8 +206,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 ErrorCode.INVALID_CONFIG,
                 port.key(),
                 port.key() + " is set, but the listener for " + clients
-                        + " is not installed: its jar is missing from lib. Install the complete release, or leave "
-                        + port.key() + " out.");
+                        + " is not installed: its jar is missing from lib. Install the complete release, or remove "
+                        + port.key() + ".");
     }
 
     private static void sample(Host host, Core core, History history) {

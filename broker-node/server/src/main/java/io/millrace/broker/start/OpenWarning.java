@@ -50,9 +50,9 @@ public record OpenWarning(BrokerConfig config, SecurityLevel level, boolean hasT
 
     private void warn() {
         LOG.warn(
-                "LISTENING ON {} WITHOUT AUTHENTICATION{}: every client that reaches these ports ({})"
-                        + " can read, write and delete everything. docs/operate/security.md tells how to secure it; until then"
-                        + " keep the network closed.",
+                "LISTENING ON {} WITHOUT AUTHENTICATION{}: any client that can reach these ports ({}) can read,"
+                        + " write and delete all data. See docs/operate/security.md to secure the broker, and restrict"
+                        + " network access until then.",
                 exposed().get(0).host(),
                 hasTls ? "" : " OR ENCRYPTION",
                 exposed().stream().map(OpenPort::toString).collect(Collectors.joining(", ")));

@@ -130,7 +130,7 @@ final class ShardOpening {
         host.metrics()
                 .shardGauge(
                         "millrace.shard.quarantined",
-                        "1 where the shard is out of use here because it is damaged",
+                        "1 if the replica on this broker is quarantined because it is damaged",
                         id,
                         () -> {
                             OpenShards shards = opened;

@@ -61,7 +61,7 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
                 if (!TRANSIENT.contains(e.fault().code()) || nanos.getAsLong() - deadline >= 0) {
                     throw e;
                 }
-                LOG.info("A metadata change of the start failed, and is retried: {}", e.fault());
+                LOG.info("A metadata change failed during startup; will retry: {}", e.fault());
             }
             try {
                 var unused = metadataLed.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
@@ -92,8 +92,8 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
                     throw Fault.of(
                                     ErrorCode.SHARD_UNAVAILABLE,
                                     "shard/0",
-                                    "The metadata shard found no leader within " + TIMEOUT
-                                            + "; the log above says why.")
+                                    "The metadata shard did not elect a leader within " + TIMEOUT
+                                            + ". See the log above for the cause.")
                             .asException();
                 }
             }
@@ -122,6 +122,6 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
 
     private static FaultException cutOff(String resource, InterruptedException cause) {
         Thread.currentThread().interrupt();
-        return new FaultException(Fault.of(ErrorCode.CANCELLED, resource, "The start was cut off."), cause);
+        return new FaultException(Fault.of(ErrorCode.CANCELLED, resource, "Startup was interrupted."), cause);
     }
 }

@@ -17,10 +17,10 @@ record SingleBrokerHealth(int self, OwnReplicas own) implements ClusterHealth {
         List<String> problems = new ArrayList<>();
         for (ReplicaState state : status.replicas()) {
             if (!state.quarantined().isEmpty()) {
-                problems.add("Shard " + state.shard() + " is out of use: " + state.quarantined());
+                problems.add("Shard " + state.shard() + " is quarantined: " + state.quarantined());
             } else if (state.damagedExtents() > 0) {
                 problems.add("Shard " + state.shard() + " has " + state.damagedExtents()
-                        + " damaged extents; their offsets answer CORRUPT.");
+                        + " damaged extents; reading their offsets fails with CORRUPT.");
             } else if (!state.leading()) {
                 problems.add("Shard " + state.shard() + " has no leader.");
             }

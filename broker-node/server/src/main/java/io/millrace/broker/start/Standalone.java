@@ -127,7 +127,7 @@ record Standalone(Host host, OwnReplicas own, LeaderClient leaders, Semaphore me
             Set<Integer> quarantined = own.shards().quarantined().keySet();
             for (int shard : own.shards().ids()) {
                 if (!own.leads(shard) && !quarantined.contains(shard)) {
-                    reasons.add("shard/" + shard + (shard == 0 ? " (metadata)" : "") + " has no ready leader here");
+                    reasons.add("shard/" + shard + (shard == 0 ? " (metadata)" : "") + " has no ready leader");
                 }
             }
             if (!metadata.image().brokers().containsKey(self)) {

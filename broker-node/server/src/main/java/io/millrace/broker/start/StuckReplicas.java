@@ -54,13 +54,13 @@ final class StuckReplicas implements RatisEvents {
 
     private void reopen(OpenShards all, int shard) {
         try {
-            LOG.warn("Shard {} waits for a payload that no broker has: the replica is opened again without it", shard);
+            LOG.warn("Shard {} is waiting for record data that no broker has; reopening the replica without it", shard);
             all.reopen(shard);
-            LOG.info("Shard {} is open again", shard);
+            LOG.info("Reopened shard {}", shard);
         } catch (FaultException e) {
-            LOG.info("Shard {} was not opened again: {}", shard, e.fault());
+            LOG.info("Did not reopen shard {}: {}", shard, e.fault());
         } catch (RuntimeException e) {
-            LOG.error("Shard {} could not be opened again; will retry", shard, e);
+            LOG.error("Failed to reopen shard {}; will retry", shard, e);
         } finally {
             underWay.remove(shard);
         }

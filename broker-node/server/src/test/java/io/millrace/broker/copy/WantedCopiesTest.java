@@ -30,7 +30,7 @@ class WantedCopiesTest {
             wanted.behind(2);
         }
         assertThat(wanted.count()).isEqualTo(2);
-        assertThat(wanted.state(2)).isEqualTo(new CopyState("is to be copied", ""));
+        assertThat(wanted.state(2)).isEqualTo(new CopyState("is waiting to be copied", ""));
         Wanted first = next();
         assertThat(first).isEqualTo(new Wanted(1, -1));
         wanted.behind(1); // while it is copied

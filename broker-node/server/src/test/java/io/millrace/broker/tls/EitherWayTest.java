@@ -122,7 +122,7 @@ final class EitherWayTest {
         certificates.broker(directory.resolve("tls"), 2);
         assertThatExceptionOfType(FaultException.class)
                 .isThrownBy(() -> TestBroker.start(directory))
-                .withMessageContaining("it is the certificate of broker 2, this is broker 1");
+                .withMessageContaining("the certificate belongs to broker 2, but this is broker 1");
         certificates.broker(directory.resolve("tls"), 1);
         Files.setPosixFilePermissions(
                 directory.resolve("tls/broker.key"), PosixFilePermissions.fromString("rw-r--r--"));

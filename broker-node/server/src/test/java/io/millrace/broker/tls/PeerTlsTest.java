@@ -214,7 +214,7 @@ final class PeerTlsTest {
         }
         assertThat(tls.end()).isEqualTo(end);
         assertThat(logged.list)
-                .filteredOn(line -> line.getFormattedMessage().contains(file + " is not used"))
+                .filteredOn(line -> line.getFormattedMessage().contains("Failed to reload the certificate " + file))
                 .extracting(ILoggingEvent::getLevel)
                 .containsExactly(Level.WARN);
 
