@@ -81,8 +81,8 @@ final class DiscardWriter {
 
     private static String reason(Cause cause) {
         return switch (cause) {
-            case TIME_OVER -> "The message expired before a worker acknowledged it.";
-            case TOO_MANY -> "The queue exceeded its maximum length.";
+            case TIME_OVER -> "No worker finished it in time.";
+            case TOO_MANY -> "The queue held more messages than it is to.";
         };
     }
 }

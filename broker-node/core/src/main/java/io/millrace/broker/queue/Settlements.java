@@ -50,7 +50,7 @@ final class Settlements {
                 job.offset(),
                 lease.attempt(),
                 settings.retryDelayMillis(job.failures() + 1),
-                holder.isConnected() ? "The lease expired before the worker settled the message." : "The worker disconnected.",
+                holder.isConnected() ? "The worker did not settle it in time." : "The worker went away.",
                 job.facts());
     }
 
@@ -71,7 +71,7 @@ final class Settlements {
                 lease.job().offset(),
                 lease.attempt(),
                 0,
-                "The record cannot be read: it is corrupt or was deleted.",
+                "The record cannot be read: it is damaged, or gone.",
                 lease.job().facts());
     }
 
