@@ -2,7 +2,14 @@ package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.client.Admin;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
+import io.millrace.client.Placement;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.TopicDescription;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
@@ -10,6 +17,7 @@ import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -87,7 +95,27 @@ class UpgradeIT {
             longest = Math.max(longest, gap);
             System.out.printf(
                     "upgrade: %s: broker %d stopped in %d ms, longest gap %d ms%n", name, id, stop.toMillis(), gap);
+            cluster.ids().forEach(broker -> createAndDeleteTopic(cluster.bootstrap(broker)));
         }
         System.out.printf("upgrade: %s of all at %d records/s: longest gap %d ms%n", name, RATE, longest);
+    }
+
+    /** A topic is usable when its creation is answered, whichever releases the brokers run. */
+    private static void createAndDeleteTopic(String bootstrap) {
+        try (MillraceClient client = Millrace.connect(bootstrap);
+                Producer producer = client.newProducer()) {
+            Admin admin = client.admin();
+            TopicDescription topic =
+                    admin.createTopic(NewTopic.of("temporary", 3).placedBy(Placement.MODULO));
+            if (admin.describeCluster().formats() >= 2) {
+                topic = admin.addPartitions("temporary", PARTITIONS);
+            }
+            IntStream.range(0, topic.partitions().size())
+                    .mapToObj(number -> producer.send(
+                            ProducerRecord.of("temporary", new byte[1]).toPartition(number)))
+                    .toList()
+                    .forEach(sent -> assertThat(sent.join().offset()).isZero());
+            admin.deleteTopic("temporary");
+        }
     }
 }

@@ -175,7 +175,7 @@ public final class ForkedCluster implements AutoCloseable {
         set(options, "cluster.broker-id", Integer.toString(id));
         set(options, "cluster.seeds", seeds);
         set(options, "listen.host", network.host(id));
-        if (network.hasFaults() && !builds.containsKey(id)) {
+        if (network.hasFaults() && !runsFirstRelease(id)) {
             // Other addresses than loopback: a new cluster would be secured. The first release has no such setting.
             set(options, "security", "off");
         }
@@ -195,6 +195,14 @@ public final class ForkedCluster implements AutoCloseable {
                 HEAP,
                 options,
                 environment);
+    }
+
+    /** The first release had no listener for Kafka's clients. */
+    private boolean runsFirstRelease(int id) {
+        Path launcher = builds.get(id);
+        return launcher != null
+                && Stream.of(launcher.resolveSibling("lib").toFile().list())
+                        .noneMatch(jar -> jar.contains("kafka-listener"));
     }
 
     private static void set(List<String> options, String key, String value) {
