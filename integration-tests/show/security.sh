@@ -172,7 +172,7 @@ fi
 if wanted 7; then
   title "7. Rules: checked by a file, and what a refusal tells"
   printf '%s\n' "allowed bob read topic orders" "refused bob write topic orders" "allowed ann alter cluster" "refused bob alter cluster" > "$OUT/expected"
-  same "millrace rules test" "$(admin rules test "$OUT/expected")" "4 of 4 hold"
+  same "millrace rules test" "$(admin rules test "$OUT/expected")" "4 of 4 expectations met"
   echo "allowed bob write topic orders" > "$OUT/expected"
   refuses "a line that does not hold" "no rule allows it" admin rules test "$OUT/expected"
   remote login --user bob --password-file "$OUT/password" > /dev/null 2>&1

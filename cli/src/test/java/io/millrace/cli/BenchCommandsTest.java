@@ -34,7 +34,7 @@ class BenchCommandsTest {
         assertThat(fake.out())
                 .containsPattern("topic +bench-[0-9a-f]{8} \\(2 partitions, replication 1, temporary\\)")
                 .containsPattern("records +[1-9][0-9,]* stored in ")
-                .contains("until a record is acknowledged: half within ");
+                .contains("until a record is acknowledged: p50 ");
         MillraceClient client = millrace.client();
         assertThat(client.admin().listTopics()).noneMatch(each -> each.name().startsWith("bench-"));
     }

@@ -95,7 +95,7 @@ class LiveCommandsTest {
 
         String copy = millrace.name("copy");
         assertThat(imported(file, "--group", copy, "--dry-run"))
-                .contains("WOULD BE")
+                .contains("PLANNED")
                 .contains(orders + "/0");
         assertThat(client.groups().list().groups())
                 .noneMatch(each -> each.name().equals(copy));
@@ -164,9 +164,9 @@ class LiveCommandsTest {
                 .isZero();
         assertThat(fake.out().lines())
                 .containsExactly(
-                        "PARTITION  BEGAN AT  WOULD BEGIN AT",
-                        "        0         0               2",
-                        "        1         0               1");
+                        "PARTITION  OLD START  PLANNED START",
+                        "        0          0              2",
+                        "        1          0              1");
         fake.out.reset();
         assertThat(run(fake.plain(), "topic", "trim", orders, "--before", "offset:1", "--yes", "-o", "json"))
                 .isZero();
@@ -188,7 +188,7 @@ class LiveCommandsTest {
         assertThat(run(fake.plain(), "topic", "describe", orders)).isZero();
         assertThat(fake.out())
                 .contains(
-                        "keeps        records for 1 min 00 s; what a group has not read, up to 1.00 MB of a partition")
+                        "keeps        records for 1 min 00 s; for records that a group has not consumed, up to 1.00 MB per partition")
                 .contains("partition 0: expired records are kept for group " + billing
                         + ", which has read up to offset 0");
     }

@@ -68,15 +68,15 @@ class QueueCommandsTest {
         assertThat(run(millrace, 0, "queue", "list")).contains("paused");
         run(millrace, 0, "queue", "resume", queue);
         assertThat(run(millrace, 0, "queue", "redrive", queue, "--reason", "65", "--dry-run"))
-                .isEqualTo("queue " + queue + ": 1 dead message would be tried again\n");
+                .isEqualTo("queue " + queue + ": 1 dead message would be retried\n");
         run(millrace, 5, "queue", "delete", queue);
         assertThat(run(millrace, 0, "queue", "purge", queue, "--dead", "--dry-run"))
-                .isEqualTo("queue " + queue + ": 1 dead message would be given up\n");
+                .isEqualTo("queue " + queue + ": 1 dead message would be purged\n");
         assertThat(run(millrace, 0, "queue", "redrive", queue, "--rate", "10"))
-                .isEqualTo("queue " + queue + ": 1 dead message will be tried again\n");
+                .isEqualTo("queue " + queue + ": 1 dead message will be retried\n");
         assertThat(run(millrace, 2, "queue", "purge", queue)).isEmpty();
         assertThat(run(millrace, 0, "queue", "purge", queue, "--yes"))
-                .isEqualTo("queue " + queue + ": 1 message given up\n");
+                .isEqualTo("queue " + queue + ": 1 message purged\n");
         assertThat(run(millrace, 2, "queue", "rewind", queue)).isEmpty();
         assertThat(run(millrace, 0, "queue", "rewind", queue, "--to", "start")).contains("up to 3");
         assertThat(run(millrace, 0, "queue", "park", queue, "--key", "ada", "--reason", "ill"))

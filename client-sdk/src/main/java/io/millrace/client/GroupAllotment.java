@@ -383,7 +383,11 @@ final class GroupAllotment implements PartitionSource {
     }
 
     private void onFenced(TopicPartition partition, Share share, FencedException fence) {
-        LOG.info("Lost partition {} to a new owner with epoch {} in group {}", partition, fence.ownerEpoch(), group);
+        LOG.info(
+                "Lost partition {} to another consumer (owner epoch {}) in group {}",
+                partition,
+                fence.ownerEpoch(),
+                group);
         drop(partition);
         member.fenced(share.duty, fence.ownerEpoch());
     }

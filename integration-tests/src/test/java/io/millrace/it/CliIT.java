@@ -139,7 +139,7 @@ class CliIT {
         Run run = ok(cli.runWith(
                 "{\"n\":3}\n", "produce", "inputs", plain.toString(), "-", packed.toString(), "--compression", "zstd"));
         assertThat(run.out()).isEmpty();
-        assertThat(run.err()).startsWith("5 records stored in inputs").contains("1 empty line left out");
+        assertThat(run.err()).startsWith("5 records stored in inputs").contains("1 empty line skipped");
         assertThat(ok(cli.run("consume", "inputs")).lines())
                 .containsExactly("{\"n\":1}", "{\"n\":2}", "{\"n\":3}", "{\"n\":4}", "{\"n\":5}");
         assertThat(ok(cli.runWith("[]\n", "produce", "inputs", "--quiet")).err())
@@ -269,7 +269,7 @@ class CliIT {
         assertThat(ok(cli.run("group", "explain", "editors")).out()).contains("no-members");
         assertThat(ok(cli.run("group", "reset", "editors", "--to", "end", "--dry-run"))
                         .out())
-                .contains("WOULD BE");
+                .contains("PLANNED");
         assertThat(ok(cli.run("group", "describe", "editors")).out()).endsWith("lag 6 records\n");
         ok(cli.run("group", "reset", "editors", "--topic", "letters", "--to", "start"));
         assertThat(ok(cli.run("group", "describe", "editors", "-o", "json")).out())

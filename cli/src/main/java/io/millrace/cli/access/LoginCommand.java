@@ -43,8 +43,8 @@ public final class LoginCommand extends ClientCommand {
         terminal.err().println("logged in as " + user + " until " + login.expires());
         if (connection.namesLogin(terminal)) {
             terminal.err()
-                    .println("commands that specify a certificate or a token file, as this one does, do not use this"
-                            + " session");
+                    .println(
+                            "this session is not used by commands that specify a certificate or a token file, as this one did");
         }
         return ExitCode.OK;
     }

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "remove",
-        header = "Remove the rules that 'allow' or 'deny' created with the same arguments.",
+        header = "Remove ACL rules. Pass the same arguments as to 'allow' or 'deny'.",
         footer = {
             "",
             "Examples:",

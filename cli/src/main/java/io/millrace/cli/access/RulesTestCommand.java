@@ -99,14 +99,16 @@ final class RulesTestCommand extends ClientCommand {
                 failed++;
                 Access.Rule rule = decision.rule();
                 terminal.out()
-                        .println("wrong: " + each.text() + "  ("
+                        .println("failed: " + each.text() + "  ("
                                 + (rule != null
                                         ? RuleParameters.text(rule)
-                                        : decision.isAdministrator() ? "an administrator" : "no rule allows it")
+                                        : decision.isAdministrator()
+                                                ? "the user is an administrator"
+                                                : "no rule allows it")
                                 + ")");
             }
         }
-        terminal.out().println(expectations.size() - failed + " of " + expectations.size() + " hold");
+        terminal.out().println(expectations.size() - failed + " of " + expectations.size() + " expectations met");
         return failed == 0 ? ExitCode.OK : ExitCode.FAILURE;
     }
 }

@@ -17,7 +17,10 @@ public final class WhoAmICommand extends ListingCommand {
         if (isForScripts()) {
             printValue(identity);
         } else if (identity.name().isEmpty()) {
-            print(identity.isSecured() ? "no login; log in with 'millrace login'" : "no login, and none is required");
+            print(
+                    identity.isSecured()
+                            ? "not logged in; log in with 'millrace login'"
+                            : "not logged in; the cluster does not require authentication");
         } else {
             print(identity.name()
                     + (identity.isAdministrator() ? ", administrator" : "")

@@ -14,8 +14,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "consume",
         header = "Measure read throughput.",
-        description = "Reads a topic from the beginning as fast as possible. Stops at the end offsets taken"
-                + " when the benchmark started, or when the time limit is reached.",
+        description =
+                "Reads a topic from the beginning as fast as possible. Stops after the last record that existed when the benchmark started, or when the time limit is reached.",
         footer = {
             "",
             "Examples:",

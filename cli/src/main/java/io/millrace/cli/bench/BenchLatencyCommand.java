@@ -13,9 +13,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "latency",
         header = "Measure end-to-end latency from producer to consumer.",
-        description = "Produces records at a fixed rate and consumes them from the end of the topic. Latency"
-                + " is measured from each record's scheduled send time, so a stall counts for every record"
-                + " that it delays.",
+        description =
+                "Produces records at a fixed rate and consumes them from the end of the topic. Latency"
+                        + " is measured from each record's scheduled send time, so a stall is included in the latency of every record that it delays.",
         footer = {"", "Examples:", "  millrace bench latency", "  millrace bench latency --rate 5000 --seconds 60"})
 final class BenchLatencyCommand extends ListingCommand {
     @Option(

@@ -30,8 +30,8 @@ final class BenchReport {
         lines.add("records  " + Figures.count(measured.records()) + " " + done + " in " + Figures.duration(time));
         Latency latency = measured.latency();
         if (latency != null) {
-            lines.add("latency  " + took + ": half within " + millis(latency.p50()) + ", 90 % " + millis(latency.p90())
-                    + ", 99 % " + millis(latency.p99()) + ", 99.9 % " + millis(latency.p999()) + ", all "
+            lines.add("latency  " + took + ": p50 " + millis(latency.p50()) + ", p90 " + millis(latency.p90())
+                    + ", p99 " + millis(latency.p99()) + ", p99.9 " + millis(latency.p999()) + ", max "
                     + millis(latency.max()));
             lines.addAll(plot(latency.spread()));
         }

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
             "  millrace cert create --brokers 4=10.0.0.4 --also lb.example.org --out certs",
             "  millrace cert create --brokers 1=millrace-0.millrace-brokers.logs.svc --kubernetes millrace-tls",
             "",
-            "Each certificate is also valid for localhost and for the name millrace."
+            "Each certificate is also valid for the host names 'localhost' and 'millrace'."
         })
 final class CertCreateCommand extends TerminalCommand {
     @Option(

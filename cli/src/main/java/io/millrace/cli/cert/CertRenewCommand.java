@@ -20,8 +20,7 @@ import picocli.CommandLine.Option;
             "  millrace cert renew --out certs",
             "  millrace cert renew --out certs --authority",
             "",
-            "With --authority, first copy ca.pem to all brokers and clients. Copy the other files 10"
-                    + " seconds later."
+            "If you renew the CA with --authority, copy ca.pem to all brokers and clients first, and wait 10 seconds before you copy the other files."
         })
 final class CertRenewCommand extends TerminalCommand {
     @Option(

@@ -49,7 +49,10 @@ final class CertRevokeCommand extends ClientCommand {
                     + " --keep.")
     private @Nullable Integer broker;
 
-    @Option(names = "--keep", paramLabel = "FILE", description = "Keep this certificate and all newer ones valid.")
+    @Option(
+            names = "--keep",
+            paramLabel = "FILE",
+            description = "Certificate to keep. Only older certificates are revoked.")
     private @Nullable Path kept;
 
     private @Nullable X509Certificate first;

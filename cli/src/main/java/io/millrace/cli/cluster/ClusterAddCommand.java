@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 /** {@code cluster add}. */
 @Command(
         name = "add",
-        header = "Move a share of the replicas and leaders to a new broker.",
+        header = "Rebalance replicas and leaders onto a new broker.",
         description = {
             "First start the broker with the same cluster.seeds as the others. It joins automatically and"
                     + " accepts clients. This command then moves replicas to it, a few shards at a time, until"

@@ -33,10 +33,7 @@ abstract class ClusterChange extends ClientCommand {
     protected final ExitCode follow(MillraceClient client, String what, List<ClusterDescription.Move> moves)
             throws InterruptedException {
         terminal.out()
-                .println(what
-                        + (moves.isEmpty()
-                                ? ": nothing is to be moved"
-                                : ": " + moves.size() + " shards are to be moved"));
+                .println(what + (moves.isEmpty() ? ": no shards to move" : ": " + moves.size() + " shards to move"));
         moves.forEach(move -> terminal.out()
                 .println("  shard " + move.shard() + ": broker " + list(move.from()) + " -> " + list(move.to())));
         return isWaiting ? await(client) : ExitCode.OK;

@@ -21,9 +21,10 @@ final class ClusterFinalizeCommand extends ClientCommand {
         terminal.out()
                 .println(
                         now > before
-                                ? "the cluster writes formats " + now + ", and wrote " + before + " before"
+                                ? "finalized the upgrade: the cluster writes formats " + now + " (previously " + before
+                                        + ")"
                                 : "there is nothing to finalize: the cluster writes formats " + now
-                                        + ", the newest that all brokers know");
+                                        + ", the newest that all brokers support");
         return ExitCode.OK;
     }
 }

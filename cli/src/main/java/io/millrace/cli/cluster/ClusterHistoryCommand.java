@@ -47,7 +47,7 @@ final class ClusterHistoryCommand extends ListingCommand {
         }
         print("broker  " + history.broker());
         print("");
-        Table table = new Table("FIGURE", "OF", ">NOW", ">MOST", "THE LAST HOUR");
+        Table table = new Table("METRIC", "RESOURCE", ">NOW", ">MAX", "LAST HOUR");
         for (FigureHistory.Series one : history.series()) {
             List<Double> values = one.values();
             double most = most(values);

@@ -9,7 +9,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "replace",
         header = "Move all replicas of a running or failed broker to another broker.",
-        description = {"Afterwards, you can remove the replaced broker."},
+        description = {"When the replicas have been moved, you can remove the old broker."},
         footer = {"", "Examples:", "  millrace cluster replace 3 4 --wait"})
 final class ClusterReplaceCommand extends ClusterChange {
     @Parameters(paramLabel = "BROKER", description = "ID of the broker to replace.")

@@ -25,8 +25,7 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  millrace cluster secure --check",
             "",
-            "Exits with 0 if no client would be rejected. Exits with 1 if some would be, or if a"
-                    + " broker does not record such clients."
+            "Exits with 0 if no client would be rejected. Exits with 1 if some would be, or if a broker does not run with 'security: brokers'."
         })
 final class ClusterSecureCommand extends ListingCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -91,8 +90,8 @@ final class ClusterSecureCommand extends ListingCommand {
             UnreadyClients unready = answer.unready();
             print("broker " + answer.broker() + " "
                     + (unready.since() == null
-                            ? "does not count: it needs the setting 'security: brokers'"
-                            : "has counted since " + unready.since() + ": "
+                            ? "does not record such clients: it requires the setting 'security: brokers'"
+                            : "has been recording since " + unready.since() + ": "
                                     + unready.clients().size()
                                     + (unready.clients().size() == 1 ? " client" : " clients")
                                     + (unready.forgotten() == 0

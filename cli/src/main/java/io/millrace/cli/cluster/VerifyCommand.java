@@ -140,7 +140,7 @@ public final class VerifyCommand extends ListingCommand {
         }
         print(table);
         print("");
-        repaired.forEach(each -> print(terminal.outStyle().good("repaired since: ") + name(each)));
+        repaired.forEach(each -> print(terminal.outStyle().good("now repaired: ") + name(each)));
         damaged.forEach(each -> print(terminal.outStyle().bad("! ") + name(each)));
         for (Shard shard : shards) {
             shard.differences().forEach(each -> print(terminal.outStyle().bad("! ") + name(each)));
@@ -165,8 +165,8 @@ public final class VerifyCommand extends ListingCommand {
                 terminal.outStyle().good("equal") + ": " + Figures.count(shards.size(), "shard") + ", "
                         + Figures.count(records, "record");
             case UNAVAILABLE ->
-                terminal.outStyle().bad("not proved")
-                        + ": not every replica could be compared, and nothing else was found";
+                terminal.outStyle().bad("inconclusive")
+                        + ": some replicas could not be compared; no differences were found among the others";
             default ->
                 terminal.outStyle().bad("NOT EQUAL") + ": " + Figures.count(damaged.size(), "damaged extent") + ", "
                         + Figures.count(
@@ -174,14 +174,14 @@ public final class VerifyCommand extends ListingCommand {
                                         .mapToInt(each -> each.differences().size())
                                         .sum(),
                                 "partition")
-                        + " that differ";
+                        + " with differences";
         };
     }
 
     private static String name(Damage damage) {
         return "shard " + damage.shard() + " on broker " + damage.broker() + ": " + damage.topic() + "/"
-                + damage.partition() + ", extent of offsets " + damage.firstOffset() + " to " + damage.lastOffset()
-                + ", in " + damage.file() + " at " + damage.position() + ": " + damage.reason();
+                + damage.partition() + ", offsets " + damage.firstOffset() + " to " + damage.lastOffset()
+                + ", in " + damage.file() + " at position " + damage.position() + ": " + damage.reason();
     }
 
     private static String name(Verification.Difference difference) {

@@ -73,9 +73,9 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case UNAUTHENTICATED ->
                 text(failure).contains("accepts only TLS")
                         ? "Use --ca to specify the CA certificate (ca.pem). On the broker's host, the owner of the"
-                                + " data directory can instead set MILLRACE_DATA_DIRECTORY and specify no other broker."
+                                + " data directory can instead set MILLRACE_DATA_DIRECTORY, without specifying a broker, to connect as the local administrator."
                         : "Log in with 'millrace login --user NAME'. On the broker's host, the owner of the data"
-                                + " directory can instead set MILLRACE_DATA_DIRECTORY and specify no other broker.";
+                                + " directory can instead set MILLRACE_DATA_DIRECTORY, without specifying a broker, to connect as the local administrator.";
             case NOT_AUTHORIZED -> "An administrator can grant the permission; see 'millrace allow --help'.";
             case INTERNAL -> "This is probably a bug. See the broker's log for details.";
             default -> "";

@@ -33,7 +33,7 @@ public final class TlsOptions {
             names = "--server-name",
             paramLabel = "NAME",
             description = "Host name to verify in the brokers' TLS certificates, if it differs from the address"
-                    + " you connect to. Certificates from 'millrace cert create' include the name millrace."
+                    + " you connect to. Certificates from 'millrace cert create' include the host name 'millrace'."
                     + " Default: MILLRACE_SERVER_NAME.")
     private @Nullable String serverName;
 

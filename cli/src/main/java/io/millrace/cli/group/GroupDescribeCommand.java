@@ -50,7 +50,7 @@ final class GroupDescribeCommand extends ListingCommand {
     }
 
     private static Table members(List<GroupDescription.Member> members) {
-        Table table = new Table("MEMBER", "CLIENT", "HOST", ">PARTITIONS", "HEARD");
+        Table table = new Table("MEMBER", "CLIENT", "HOST", ">PARTITIONS", "LAST SEEN");
         for (GroupDescription.Member member : members) {
             String heard = member.lastHeard().isNegative() ? "-" : Figures.duration(member.lastHeard()) + " ago";
             table.row(

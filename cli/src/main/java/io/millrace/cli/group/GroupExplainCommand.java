@@ -30,7 +30,7 @@ final class GroupExplainCommand extends ListingCommand {
             printValue(reasons);
             return ExitCode.OK;
         }
-        Table table = new Table("PARTITION", "REASON", "WHAT IT MEANS");
+        Table table = new Table("PARTITION", "REASON", "EXPLANATION");
         reasons.forEach(one -> table.row(one.topicPartition(), Words.of(one.kind()), one.message()));
         print(table);
         return ExitCode.OK;

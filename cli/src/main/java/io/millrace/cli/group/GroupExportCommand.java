@@ -14,9 +14,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "export",
         header = "Export a group's committed offsets.",
-        description = "Prints the offsets as JSON for 'millrace group import'. Records beyond a committed"
-                + " offset that were completed out of order are not included, so they are delivered again"
-                + " after an import.",
+        description =
+                "Prints the offsets as JSON for 'millrace group import'. Only the committed offsets are exported, so records that were processed out of order beyond them are delivered again after an import.",
         footer = {"", "Example:", "  millrace group export billing > billing.json"})
 final class GroupExportCommand extends ClientCommand {
     @Parameters(paramLabel = "GROUP", description = "Group name.")

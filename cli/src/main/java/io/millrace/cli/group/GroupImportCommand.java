@@ -51,7 +51,7 @@ final class GroupImportCommand extends ListingCommand {
         if (isForScripts()) {
             printValue(positions);
         } else {
-            Table table = new Table("PARTITION", ">BEFORE", dryRun ? ">WOULD BE" : ">NOW", "NOTE");
+            Table table = new Table("PARTITION", ">BEFORE", dryRun ? ">PLANNED" : ">NOW", "NOTE");
             for (ResetPosition one : positions) {
                 table.row(one.topicPartition(), shown(one.before()), shown(one.after()), one.problem());
             }

@@ -49,7 +49,7 @@ final class GroupResetCommand extends ListingCommand {
         if (isForScripts()) {
             printValue(positions);
         } else {
-            Table table = new Table("PARTITION", ">BEFORE", options.isDryRun() ? ">WOULD BE" : ">NOW", "NOTE");
+            Table table = new Table("PARTITION", ">BEFORE", options.isDryRun() ? ">PLANNED" : ">NOW", "NOTE");
             for (ResetPosition one : positions) {
                 boolean isDone = one.problem().isEmpty();
                 table.row(

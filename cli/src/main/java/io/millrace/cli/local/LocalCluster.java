@@ -91,7 +91,7 @@ public final class LocalCluster {
                 say(style.good("Cluster of " + brokers.size() + " brokers is ready:") + " export MILLRACE_BOOTSTRAP="
                         + bootstrap());
                 if (kafka) {
-                    say("For clients of Kafka: bootstrap.servers="
+                    say("For Kafka clients: bootstrap.servers="
                             + brokers.stream().map(LocalBroker::kafkaAddress).collect(Collectors.joining(",")));
                 }
             }

@@ -75,8 +75,8 @@ final class QueueCreateCommand extends ClientCommand {
             names = "--look-ahead",
             paramLabel = "N",
             defaultValue = "1000",
-            description = "Number of waiting messages per partition that are sorted by priority. A high-priority"
-                    + " message can overtake at most this number of messages. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "Size of the priority window: the number of waiting messages per partition that are considered for delivery in priority order. Default: ${DEFAULT-VALUE}.")
     private int lookAhead;
 
     @Option(
@@ -103,7 +103,8 @@ final class QueueCreateCommand extends ClientCommand {
 
     @Option(
             names = "--discard",
-            description = "Discard expired and excess messages instead of keeping them as dead messages.")
+            description =
+                    "Discard messages that expire or exceed the queue's limits, instead of keeping them as dead messages.")
     private boolean isDiscarding;
 
     @Option(

@@ -30,7 +30,7 @@ final class QueueExplainCommand extends ListingCommand {
             printValue(reasons);
             return ExitCode.OK;
         }
-        Table table = new Table(">PARTITION", "REASON", ">WAITING", ">LEASED", "WHAT IT MEANS");
+        Table table = new Table(">PARTITION", "REASON", ">WAITING", ">LEASED", "EXPLANATION");
         for (QueueReason one : reasons) {
             table.row(
                     one.partition(),

@@ -26,6 +26,6 @@ final class QueueParkCommand extends QueueChange {
     @Override
     protected String change(Queues queues) {
         boolean isNew = queues.park(name, key.getBytes(UTF_8), reason);
-        return ": " + key + (isNew ? " is parked" : " was parked already");
+        return ": " + key + (isNew ? " is parked" : " was already parked");
     }
 }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "postpone",
         header = "Reschedule or cancel a delayed message.",
-        description = "This is possible until the message is delivered to a worker. Use 'millrace queue"
+        description = "A delayed message can be changed until it is delivered to a worker. Use 'millrace queue"
                 + " browse' to find its partition and offset.",
         footer = {
             "",
@@ -50,9 +50,9 @@ final class QueuePostponeCommand extends QueueChange {
         Duration delay = to;
         if (delay == null) {
             queues.cancel(name, partition, offset);
-            return message + " does not go out";
+            return message + " will not be delivered";
         }
         queues.postpone(name, partition, offset, delay);
-        return message + " goes out in " + Durations.format(delay);
+        return message + " will be delivered in " + Durations.format(delay);
     }
 }

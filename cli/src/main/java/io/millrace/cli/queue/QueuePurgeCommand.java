@@ -73,7 +73,7 @@ final class QueuePurgeCommand extends QueueChange {
     @Override
     protected String change(Queues queues) {
         return ": " + Figures.count(purge(queues), dead ? "dead message" : "message")
-                + (dryRun ? " would be given up" : " given up");
+                + (dryRun ? " would be purged" : " purged");
     }
 
     private long purge(Queues queues) {

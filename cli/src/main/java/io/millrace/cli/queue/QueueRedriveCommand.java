@@ -60,8 +60,7 @@ final class QueueRedriveCommand extends QueueChange {
     protected String change(Queues queues) throws InterruptedException {
         Queues.Redrive which = new Queues.Redrive(reason, max, keepFailures);
         long count = dryRun ? queues.planRedrive(name, which) : rate > 0 ? slowly(queues) : queues.redrive(name, which);
-        return ": " + Figures.count(count, "dead message")
-                + (dryRun ? " would be tried again" : " will be tried again");
+        return ": " + Figures.count(count, "dead message") + (dryRun ? " would be retried" : " will be retried");
     }
 
     /** Redrives each dead message at most once: a message that becomes dead again meanwhile stays dead. */

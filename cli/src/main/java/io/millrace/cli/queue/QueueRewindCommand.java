@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "rewind",
         header = "Replay a queue from an offset or a time.",
-        description = "Workers can keep running. Messages that are in progress, waiting or dead are not"
-                + " affected. Use '--to end' to cancel a rewind that is in progress.",
+        description =
+                "Workers can keep running during the rewind. Messages that are in progress, waiting or dead are not affected. Use '--to end' to cancel a rewind that is in progress.",
         footer = {
             "",
             "Examples:",
@@ -46,7 +46,7 @@ final class QueueRewindCommand extends ListingCommand {
             printValue(partitions);
             return ExitCode.OK;
         }
-        Table table = new Table(">PARTITION", ">FROM", ">TO", options.isDryRun() ? ">WOULD GO AGAIN" : ">GO AGAIN");
+        Table table = new Table(">PARTITION", ">FROM", ">TO", options.isDryRun() ? ">WOULD REPLAY" : ">TO REPLAY");
         for (QueueRewind one : partitions) {
             long most = one.to() - one.from();
             table.row(

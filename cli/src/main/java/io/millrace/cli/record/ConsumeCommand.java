@@ -29,8 +29,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "consume",
         header = "Read records from a topic and print them.",
-        description = "Prints one record per line. Without --follow, stops at the end offsets taken when the"
-                + " command started.",
+        description =
+                "Prints one record per line. Without --follow, stops after the last record that existed when the command started.",
         footer = {
             "",
             "Records are printed in offset order within a partition. Partitions are interleaved.",

@@ -294,7 +294,7 @@ final class ProduceRun {
             text.append("; ").append(Figures.count(bad, "bad line")).append(" skipped");
         }
         if (empty > 0) {
-            text.append("; ").append(Figures.count(empty, "empty line")).append(" left out");
+            text.append("; ").append(Figures.count(empty, "empty line")).append(" skipped");
         }
         if (stopped) {
             text.append("; interrupted after line ").append(Figures.count(lines));

@@ -97,7 +97,7 @@ final class TopicCreateCommand extends ClientCommand {
                 placement == null);
         if (validateOnly) {
             TopicDescription valid = admin.validateTopic(topic);
-            terminal.out().println("valid: " + summary(valid) + "; nothing was made");
+            terminal.out().println("valid: " + summary(valid) + "; the topic was not created");
             PlacementNote.of(valid).ifPresent(terminal.err()::println);
             return ExitCode.OK;
         }

@@ -124,7 +124,7 @@ final class TopicDescribeCommand extends ListingCommand {
         return (limits.isEmpty() ? "everything" : "records " + String.join(", ", limits))
                 + (limits.isEmpty() || forGroups.isEmpty()
                         ? ""
-                        : "; what a group has not read, " + String.join(", ", forGroups));
+                        : "; for records that a group has not consumed, " + String.join(", ", forGroups));
     }
 
     private static List<String> limits(Map<String, String> settings, String prefix) {
@@ -135,7 +135,7 @@ final class TopicDescribeCommand extends ListingCommand {
             limits.add("for " + Figures.duration(Duration.ofMillis(millis)));
         }
         if (bytes > 0) {
-            limits.add("up to " + Figures.bytes(bytes) + " of a partition");
+            limits.add("up to " + Figures.bytes(bytes) + " per partition");
         }
         return limits;
     }

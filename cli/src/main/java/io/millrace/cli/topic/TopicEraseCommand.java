@@ -109,7 +109,7 @@ final class TopicEraseCommand extends ListingCommand {
                         Figures.bytes(each.bytes())));
         print(partitions);
         print("");
-        Table replicas = new Table(">BROKER", ">SHARD", "CLEAN SINCE");
+        Table replicas = new Table(">BROKER", ">SHARD", "ERASED AT");
         receipt.replicas()
                 .forEach(each -> replicas.row(
                         each.broker(),
@@ -118,6 +118,8 @@ final class TopicEraseCommand extends ListingCommand {
         print(replicas);
         print("");
         print("erased " + Figures.count(receipt.records(), "record") + " of topic " + name
-                + (receipt.isComplete() ? ": no file of any replica has them" : "; NOT ALL REPLICAS ARE CLEAN YET"));
+                + (receipt.isComplete()
+                        ? ": removed from the files of all replicas"
+                        : "; NOT YET ERASED ON ALL REPLICAS"));
     }
 }

@@ -93,7 +93,7 @@ final class TopicTrimCommand extends ListingCommand {
         if (isForScripts()) {
             printValue(trimmed);
         } else {
-            Table table = new Table(">PARTITION", ">BEGAN AT", dryRun ? ">WOULD BEGIN AT" : ">BEGINS AT");
+            Table table = new Table(">PARTITION", ">OLD START", dryRun ? ">PLANNED START" : ">NEW START");
             trimmed.forEach(one -> table.row(one.partition(), Figures.count(one.before()), Figures.count(one.after())));
             print(table);
         }

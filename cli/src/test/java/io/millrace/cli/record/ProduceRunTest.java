@@ -81,7 +81,7 @@ class ProduceRunTest {
         assertThat(run("{\"k\":3}", OnError.STOP).run("t", List.of(packed.toString(), "-")))
                 .isEqualTo(ExitCode.OK);
         assertThat(sink.stored).containsExactly("{\"k\":1}", "{\"k\":2}", "{\"k\":3}");
-        assertThat(fake.err()).startsWith("3 records stored in t (21 B) in ").endsWith("; 1 empty line left out\n");
+        assertThat(fake.err()).startsWith("3 records stored in t (21 B) in ").endsWith("; 1 empty line skipped\n");
     }
 
     @Test

@@ -162,7 +162,9 @@ public final class Rewriter {
     }
 
     private void leaveEmpty(Set<Integer> files) {
-        LOG.warn("Skipping segment files {}: the index counts live bytes in them, but no extent refers to them", files);
+        LOG.warn(
+                "Skipping segment files {}: the index reports live bytes in them, but has no records that refer to them",
+                files);
         leaveAlone(files);
     }
 

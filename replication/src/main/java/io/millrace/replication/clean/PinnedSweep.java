@@ -75,7 +75,7 @@ public final class PinnedSweep {
         }
         if (records > 0) {
             LOG.info(
-                    "Partition {}: removed {} expired records ({} bytes) that followed a record which must still be retained",
+                    "Partition {}: removed {} expired records ({} bytes) located after an older record that must still be retained",
                     partition,
                     records,
                     bytes);

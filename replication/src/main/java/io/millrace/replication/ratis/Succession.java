@@ -127,7 +127,7 @@ final class Succession implements AutoCloseable {
         }
         try {
             boolean stands = admin.standForElection(leader);
-            log.info("{}: leader {} is down; election started by this replica: {}", shard, leader, stands);
+            log.info("{}: leader {} is down; tried to start an election (started: {})", shard, leader, stands);
         } catch (IOException | RuntimeException e) {
             log.warn("{}: failed to start an election; waiting for the election timeout", shard, e);
         }

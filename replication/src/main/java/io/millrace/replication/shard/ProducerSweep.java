@@ -42,7 +42,7 @@ public final class ProducerSweep {
         Executed.await(
                         shard.execute(command, nanoTime.getAsLong() + Executed.TIMEOUT.toNanos()),
                         shard.id(),
-                        "the expiry of producers")
+                        "producer expiration")
                 .orThrow("shard/" + shard.id());
         List<ProducerKey> named = command.producers();
         last = named.get(named.size() - 1);

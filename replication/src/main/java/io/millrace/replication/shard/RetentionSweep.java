@@ -109,7 +109,7 @@ public final class RetentionSweep {
         long deadline = nanoTime.getAsLong() + Executed.TIMEOUT.toNanos();
         trims.forEach(trim -> trimmed.add(shard.propose(trim, deadline)));
         // A refused trim means that the partition was deleted in the meantime.
-        trimmed.forEach(each -> Executed.await(each, shard.id(), "the expiry of records"));
+        trimmed.forEach(each -> Executed.await(each, shard.id(), "record expiration"));
         return !trims.isEmpty();
     }
 

@@ -177,7 +177,7 @@ public record StoredBatches(
 
     private <R extends CommandResult> R execute(PartitionId id, ShardCommand<R> command, ByteBuffer batches) {
         CommandResult result =
-                Executed.await(proposer.propose(command, batches, Executed.TIMEOUT), shard, "the removal of records");
+                Executed.await(proposer.propose(command, batches, Executed.TIMEOUT), shard, "record deletion");
         return new CommandOutcome<R>(result).orThrow("partition/" + id);
     }
 

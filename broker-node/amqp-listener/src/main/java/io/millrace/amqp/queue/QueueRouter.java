@@ -167,7 +167,7 @@ public final class QueueRouter {
                     .left();
         } catch (FaultException e) {
             LOG.debug(
-                    "Cannot report the use of queue {} during a leader change; the new leader restarts its expiry timer",
+                    "Failed to refresh the idle timer of queue {} during a leader change; the new leader will restart the timer",
                     queue.name(),
                     e);
         }

@@ -305,7 +305,7 @@ final class Account {
             try {
                 request.ended().executor().execute(() -> run(request));
             } catch (RuntimeException | Error e) {
-                LOG.debug("The executor of a request that waited for memory refuses it", e);
+                LOG.debug("Failed to resume a request that was waiting for memory: its executor rejected the task", e);
                 request.grant().close();
             }
         }

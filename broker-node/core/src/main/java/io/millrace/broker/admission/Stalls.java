@@ -73,9 +73,10 @@ final class Stalls {
             if (!isOverdue || grant.wait != null || !isNeeded.test(grant)) {
                 return false;
             }
-            String reason = (watch.isUpload ? "the client sends its request" : "the client reads its data")
-                    + " too slowly, and other clients wait for the " + grant.bytes
-                    + " bytes of memory that it holds (limits.stall-time)";
+            String reason =
+                    (watch.isUpload ? "the client is sending its request" : "the client is reading its responses")
+                            + " too slowly, and other clients are waiting for the " + grant.bytes
+                            + " bytes of memory that it holds (limits.stall-time)";
             due.add(() -> watch.disconnect.accept(reason));
             return true;
         });

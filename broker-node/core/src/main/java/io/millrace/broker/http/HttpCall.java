@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpCall {
     /** The reason for a refusal when a {@link #hold} fails. */
     public static final String OVERLOADED =
-            "The requests and answers of other HTTP clients use all memory for them. Try again.";
+            "The memory limit for HTTP requests and responses has been reached. Try again.";
 
     private static final int PIECE_BYTES = Admission.SMALL_BYTES;
     private static final long PATIENCE_SECONDS = 30;
@@ -194,7 +194,7 @@ public final class HttpCall {
                     timeout.cancel(false);
                     if (!result.isSuccess()) {
                         abort();
-                        written.completeExceptionally(new IOException("the client has gone", result.cause()));
+                        written.completeExceptionally(new IOException("the client disconnected", result.cause()));
                     } else if (to < content.size()) {
                         writePiece(content, to, isLast, written);
                     } else {

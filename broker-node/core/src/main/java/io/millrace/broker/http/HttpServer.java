@@ -102,7 +102,8 @@ public final class HttpServer implements AutoCloseable {
                 @Override
                 public HttpHeaders add(CharSequence name, Object value) {
                     if (size() >= MAX_HEADERS) {
-                        throw new TooLongHttpHeaderException("A request has at most " + MAX_HEADERS + " headers");
+                        throw new TooLongHttpHeaderException(
+                                "A request must not have more than " + MAX_HEADERS + " headers");
                     }
                     return super.add(name, value);
                 }

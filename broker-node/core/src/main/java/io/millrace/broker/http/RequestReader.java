@@ -223,7 +223,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
             return;
         }
         if (part.decoderResult().isFailure()) {
-            LOG.debug("A request cannot be read", part.decoderResult().cause());
+            LOG.debug("Failed to read an HTTP request", part.decoderResult().cause());
             refuse(HttpResponseStatus.BAD_REQUEST);
             return;
         }
@@ -294,7 +294,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        LOG.debug("A connection failed", cause);
+        LOG.debug("An HTTP connection failed", cause);
         close();
     }
 

@@ -497,7 +497,7 @@ final class LiveQueue {
     private void watch(int partition, PartitionFeed feed) {
         if (feed.isStalled()) {
             LOG.warn(
-                    "{} has delivered no messages from partition {} for 5 s, although messages are ready and workers have credit",
+                    "{} has delivered no messages from partition {} for 5 s, although messages are ready and workers are requesting them",
                     resource(),
                     partition);
             onStall.run();

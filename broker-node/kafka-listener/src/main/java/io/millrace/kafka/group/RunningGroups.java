@@ -212,7 +212,7 @@ final class RunningGroups implements Coordinator {
         return Fault.of(
                         ErrorCode.SHARD_UNAVAILABLE,
                         GroupName.resource(name),
-                        "Kafka consumer groups are not available until the cluster's upgrade is finalised. Run 'millrace cluster finalize'.")
+                        "Kafka consumer groups are not available until the cluster's upgrade is finalized. Run 'millrace cluster finalize'.")
                 .asException();
     }
 

@@ -79,7 +79,7 @@ public final class ConnectionLogin {
             isWatched = true;
             logins.loggedIn(connection, () -> {
                 if (!logins.isValid(caller())) {
-                    close.accept("its login has ended");
+                    close.accept("its credentials have expired or were revoked");
                 }
             });
         }

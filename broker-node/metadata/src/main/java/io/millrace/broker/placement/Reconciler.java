@@ -255,7 +255,7 @@ public final class Reconciler {
         return hasMajority(shard.voters(), null, id, shard) && hasMajority(to, null, id, shard)
                 ? new Next(
                         new Step.Remove(id, shard.leader().broker(), shard.voters(), seat),
-                        "broker " + seat.broker() + " leaves")
+                        "broker " + seat.broker() + " is being removed from the replica set")
                 : NO_MAJORITY;
     }
 

@@ -206,7 +206,7 @@ final class GroupCommands {
         }
         MembersRow.Stored members = MembersRow.get(rows, id);
         if (members != null && members.count() > 0) {
-            return new Refused(ErrorCode.GROUP_HAS_MEMBERS, "the group has members that use Kafka's protocol", null);
+            return new Refused(ErrorCode.GROUP_HAS_MEMBERS, "the group has members that use the Kafka protocol", null);
         }
         GroupRow.put(rows, new Group(id, group.name(), Group.Kind.MILLRACE, group.generation() + 1, group.state()));
         return null;
@@ -302,7 +302,7 @@ final class GroupCommands {
         List<Ownership> owners = OwnershipRow.all(rows, command.group());
         if (owners.stream().anyMatch(one -> one.owner() != null)) {
             return new Refused(
-                    ErrorCode.GROUP_HAS_MEMBERS, "the group has members that use Millrace's own protocol", null);
+                    ErrorCode.GROUP_HAS_MEMBERS, "the group has members that use the Millrace protocol", null);
         }
         for (Ownership one : owners) {
             OwnershipRow.delete(rows, command.group(), one.partition());

@@ -317,7 +317,7 @@ public final class PositionCommands {
     }
 
     public static Refused notReady() {
-        return new Refused(ErrorCode.POSITION_NOT_READY, "the group has no position on this partition", null);
+        return new Refused(ErrorCode.POSITION_NOT_READY, "the group has no committed offset for this partition", null);
     }
 
     private static Refused unknownPartition(PartitionId partition) {

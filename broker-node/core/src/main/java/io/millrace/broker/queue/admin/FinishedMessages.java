@@ -43,7 +43,7 @@ public final class FinishedMessages {
         boolean isLow = space.usable() < lowBytes;
         if (isLow && !wasLow) {
             LOG.info(
-                    "Free disk space is below {} bytes; AMQP queues will not retain finished messages until space is freed",
+                    "Free disk space is below {} bytes; AMQP queues will not retain completed messages for replay until space is freed",
                     lowBytes);
         }
         wasLow = isLow;

@@ -106,8 +106,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
                 : Fault.of(
                         ErrorCode.OVERLOADED,
                         "",
-                        "The broker's response memory is full of responses that other clients have not read yet."
-                                + " Try again.");
+                        "The broker's memory limit for responses has been reached, because other clients are reading slowly. Try again.");
     }
 
     @Override

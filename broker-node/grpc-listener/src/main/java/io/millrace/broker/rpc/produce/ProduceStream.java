@@ -145,7 +145,7 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
             if (!part.getFacts().isEmpty() || part.getExpectedEndOffset() < 0) {
                 throw Errors.invalid(
                                 resource(part),
-                                "The reserved field facts must be empty, and expected_end_offset must not be negative.")
+                                "The reserved field 'facts' must be empty, and expected_end_offset must not be negative.")
                         .asException();
             }
             return appends.append(

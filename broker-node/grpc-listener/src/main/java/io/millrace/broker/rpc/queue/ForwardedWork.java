@@ -60,7 +60,7 @@ final class ForwardedWork extends DeliveryStream implements StreamRelay.Back<Wor
                 relay = others.work(broker, this);
             }
             if (request.hasReserved()) {
-                throw Errors.invalid("", "Reserved is not allowed on a forwarded Work stream.")
+                throw Errors.invalid("", "The request type 'reserved' is not allowed on a forwarded Work stream.")
                         .asException();
             }
             isPaused.set(true);

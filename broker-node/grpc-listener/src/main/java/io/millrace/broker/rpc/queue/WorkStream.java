@@ -158,7 +158,9 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
             case CREDIT -> {
                 WorkRequest.Credit credit = request.getCredit();
                 if (credit.getMessages() < 0 || credit.getBytes() < 0) {
-                    throw Errors.invalid("", "Credit must not be negative. Send Drain to withdraw credit.")
+                    throw Errors.invalid(
+                                    "",
+                                    "The flow control credit must not be negative. To withdraw credit, send a Drain message.")
                             .asException();
                 }
                 worker.credit(credit.getMessages(), credit.getBytes());

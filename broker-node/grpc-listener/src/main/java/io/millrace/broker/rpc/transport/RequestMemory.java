@@ -64,7 +64,7 @@ public final class RequestMemory {
         return Fault.of(
                 ErrorCode.OVERLOADED,
                 "",
-                "The broker's memory limit for waiting requests is reached. Try again with fewer"
+                "The broker's memory limit for queued requests has been reached. Try again with fewer"
                         + " concurrent calls.");
     }
 

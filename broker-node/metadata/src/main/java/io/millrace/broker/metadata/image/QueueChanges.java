@@ -60,7 +60,7 @@ public final class QueueChanges {
             return refused(
                     ErrorCode.INVALID_REQUEST,
                     queue.name(),
-                    "Creating a queue together with its topic requires formats 2, queue state LIVE and exactly one partition.");
+                    "A queue can be created together with its topic only in state LIVE, with exactly one partition, and if the cluster uses formats 2 or later.");
         }
         return TopicChanges.create(image, topic, created -> created.declared(queue));
     }

@@ -99,7 +99,7 @@ public final class Groups {
             throw Fault.of(
                             ErrorCode.INVALID_GROUP_NAME,
                             GroupName.resource(name),
-                            "Until the upgrade is finalised, a group name must be 1 to " + GroupRow.SHORT_NAME_BYTES
+                            "Until the upgrade is finalized, a group name must be 1 to " + GroupRow.SHORT_NAME_BYTES
                                     + " bytes, including its namespace. Once all brokers run this release, run:"
                                     + " millrace cluster finalize")
                     .asException();
