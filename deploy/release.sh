@@ -35,7 +35,7 @@ CYCLONEDX=2.9.3
 # link works.
 documents() { # DIR
     mkdir -p "$1"
-    tar -C "$home" --exclude=docs/site --exclude=node_modules -cf - README.md CHANGELOG.md CONTRIBUTING.md LICENSE NOTICE docs \
+    tar -C "$home" --exclude=docs/site --exclude=node_modules -cf - README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE NOTICE docs \
         deploy/chart deploy/demo deploy/docker deploy/monitoring integration-tests/clients proto/src/main/protobuf/millrace/v1 |
         tar -C "$1" -xf -
 }
@@ -44,7 +44,7 @@ documents() { # DIR
 debian_documents() { # ROOT, which has all in usr/lib/millrace
     local lib="$1/usr/lib/millrace" doc="$1/usr/share/doc/millrace" folder
     mkdir -p "$doc"
-    mv "$lib"/{README.md,CHANGELOG.md,CONTRIBUTING.md,NOTICE,docs} "$doc"
+    mv "$lib"/{README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,NOTICE,docs} "$doc"
     mv "$lib/LICENSE" "$doc/copyright"
     ln -s copyright "$doc/LICENSE"
     for folder in deploy integration-tests proto; do

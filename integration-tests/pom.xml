@@ -53,6 +53,14 @@
       <artifactId>millrace-client-sdk</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Brokers under test have the libraries of a release, BoringSSL among them. -->
+    <dependency>
+      <groupId>io.millrace</groupId>
+      <artifactId>millrace-deploy</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>io.millrace</groupId>
       <artifactId>millrace-test-kit</artifactId>

@@ -10,7 +10,7 @@
 
   <artifactId>millrace-test-kit</artifactId>
   <name>Millrace test kit</name>
-  <description>A JUnit extension for applications: a broker in the test's process, and a clock that the test turns.</description>
+  <description>A JUnit extension for applications: a broker in the test's process, and a clock that tests can advance.</description>
 
   <dependencies>
     <dependency>

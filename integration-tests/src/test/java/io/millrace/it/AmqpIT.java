@@ -221,7 +221,7 @@ final class AmqpIT {
                 .filter(name -> name.startsWith("amqp-" + queue + "-"))
                 .findAny()
                 .orElseThrow();
-        return cluster.leader(topic, 0);
+        return cluster.awaitLeader(topic, 0);
     }
 
     private ForkedBroker startBroker(Address address) {

@@ -84,7 +84,7 @@ final class ClientsIT {
                 MillraceClient client = Millrace.connect(cluster.bootstrap());
                 Producer producer = client.newProducer()) {
             cluster.createTopic(NewTopic.of("orders", 3).replicatedBy(3));
-            int leader = cluster.leader("orders", 0);
+            int leader = cluster.awaitLeader("orders", 0);
             String other = cluster.bootstrap(leader % 3 + 1);
             client.queues().create("by-node", "orders", true, QueueSettings.DEFAULT);
             client.queues().create("by-python", "orders", true, QueueSettings.DEFAULT);

@@ -59,7 +59,7 @@ class KafkaFailoverIT {
             try {
                 for (int round = 0; round < ROUNDS; round++) {
                     awaitAcksAfter(System.nanoTime());
-                    int leader = cluster.leader(TOPIC, 0);
+                    int leader = cluster.awaitLeader(TOPIC, 0);
                     assertThat(leader).isPositive();
                     longestGap.set(0);
                     long killed = System.nanoTime();

@@ -63,7 +63,7 @@ class ManyPartitionsIT {
             try (MillraceClient client = Millrace.connect(cluster.bootstrap());
                     Producer producer = client.newProducer()) {
                 write(producer, last, RECORDS);
-                int leader = cluster.leader(last, 0);
+                int leader = cluster.awaitLeader(last, 0);
                 begun = System.nanoTime();
                 cluster.kill(leader);
                 if (BROKERS > 1) {

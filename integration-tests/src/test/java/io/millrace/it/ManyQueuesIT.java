@@ -57,7 +57,7 @@ class ManyQueuesIT {
             double idleAfter = ProcessCost.idleCores(pids, STRETCH);
             long heapAfter = ProcessCost.liveHeapBytes(pids);
 
-            int leader = cluster.leader("topic-0", 0);
+            int leader = cluster.awaitLeader("topic-0", 0);
             cluster.kill(leader);
             begun = System.nanoTime();
             cluster.restart(leader);

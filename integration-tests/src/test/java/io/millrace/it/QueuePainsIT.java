@@ -257,7 +257,7 @@ class QueuePainsIT {
             }
         })) {
             QueueWatch.await(client, "scattered", PATIENCE, () -> acked("scattered") == MESSAGES - open.size());
-            cluster.kill(cluster.leader("scattered", 0));
+            cluster.kill(cluster.awaitLeader("scattered", 0));
             isMoved.set(true);
             QueueWatch.awaitDone(client, "scattered", PATIENCE);
         }

@@ -97,7 +97,7 @@ class VerifyIT {
             awaitEqual(cluster);
 
             cluster.awaitLeadersInPlace();
-            int leader = cluster.leader(TOPIC, 0);
+            int leader = cluster.awaitLeader(TOPIC, 0);
             int follower = cluster.ids().stream()
                     .filter(id -> id != leader)
                     .findFirst()

@@ -350,7 +350,7 @@ final class BadInputTest {
                 ClientInterceptors.intercept(broker.channel(), MetadataUtils.newAttachHeadersInterceptor(headers)));
         ErrorDetail error =
                 refused(ErrorCode.UNSUPPORTED_VERSION, () -> stub.listTopics(ListTopicsRequest.getDefaultInstance()));
-        assertThat(error.getMessage()).contains("protocol 3").contains("1 to 2");
+        assertThat(error.getMessage()).contains("protocol version 3").contains("1 to 2");
     }
 
     @Test

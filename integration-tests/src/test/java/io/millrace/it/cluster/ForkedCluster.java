@@ -27,6 +27,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -377,6 +378,11 @@ public final class ForkedCluster implements AutoCloseable {
             return 0;
         }
         return 0;
+    }
+
+    /** Waits until the partition has a leader, and returns its id. */
+    public int awaitLeader(String topic, int partition) {
+        return Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> leader(topic, partition), id -> id > 0);
     }
 
     /** Waits until all run and every shard has a leader. */

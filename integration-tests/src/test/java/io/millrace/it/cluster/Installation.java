@@ -14,9 +14,10 @@ import java.util.stream.Stream;
 /**
  * The launcher and its jars, laid out as in a release archive: processes under test start as those of users do. One for this process, gone when it ends. Thread safe.
  */
-final class Installation {
+public final class Installation {
     /** In the class path of tests, and in no release. */
-    private static final List<String> TESTS = List.of("integration-tests", "test-support", "test-kit");
+    private static final List<String> TESTS =
+            List.of("integration-tests", "test-support", "test-kit", "test-classes", "-tests.jar");
 
     private static final class Holder {
         private static final Path HOME = create();
@@ -24,7 +25,7 @@ final class Installation {
 
     private Installation() {}
 
-    static Path launcher() {
+    public static Path launcher() {
         return Holder.HOME.resolve("millrace");
     }
 
