@@ -130,7 +130,15 @@ final class QueueRig implements AutoCloseable {
                 known,
                 new CoordinatorThread(thread, Time.system(), this::nanos),
                 shards,
-                new RecordLoader(admission, readers));
+                new RecordLoader(admission, this::read));
+    }
+
+    /**
+     * Starts a read once the queues' thread has ended its current task. The queue then awaits the result, so the reader
+     * always passes it on, and calls {@link #afterRead}.
+     */
+    private void read(Runnable task) {
+        var unused = thread.submit(() -> readers.execute(task));
     }
 
     private ClusterImage image(int partitions, QueueEntry.Settings settings) {
@@ -234,7 +242,7 @@ final class QueueRig implements AutoCloseable {
 
     /** Returns once the queue has handled all that was read so far. */
     void hearWhatWasRead() {
-        join(CompletableFuture.runAsync(() -> {}, readers));
+        join(CompletableFuture.runAsync(() -> {}, this::read));
         explain();
     }
 
