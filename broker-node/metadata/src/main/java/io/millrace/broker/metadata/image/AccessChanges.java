@@ -101,7 +101,8 @@ public final class AccessChanges {
         if (deleted != null && access.deleted().size() >= MAX_USERS) {
             return refused(
                     "user/" + name,
-                    "Cannot delete the user: the cluster already stores the maximum number of revocations for deleted users ("
+                    "Cannot delete the user: the cluster already stores the maximum number of revocations for"
+                            + " deleted users ("
                             + MAX_USERS + "). Disable the user instead.");
         }
         NavigableSet<Rule> rules = new TreeSet<>(next.storedRules());

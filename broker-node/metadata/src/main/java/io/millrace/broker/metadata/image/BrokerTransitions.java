@@ -62,7 +62,8 @@ public final class BrokerTransitions {
                     ErrorCode.STALE_BROKER,
                     "broker/" + broker.id(),
                     "Broker " + broker.id()
-                            + " has since registered with a different data directory, so this one is stale. Start the broker with an empty directory.");
+                            + " has since registered with a different data directory, so this one is stale."
+                            + " Start the broker with an empty directory.");
         }
         if (before.state() == BrokerEntry.State.REMOVED) {
             return Outcome.refused(
@@ -101,7 +102,8 @@ public final class BrokerTransitions {
             return Outcome.refused(
                     ErrorCode.INVALID_REQUEST,
                     "broker/" + broker,
-                    "The broker is not drained, or replicas are still assigned to it. Drain it first, and wait until it has no replicas.");
+                    "The broker is not drained, or replicas are still assigned to it. Drain it first, and"
+                            + " wait until it has no replicas.");
         }
         return withBroker(image, before.withState(next));
     }

@@ -60,7 +60,8 @@ public final class QueueChanges {
             return refused(
                     ErrorCode.INVALID_REQUEST,
                     queue.name(),
-                    "A queue can be created together with its topic only in state LIVE, with exactly one partition, and if the cluster uses formats 2 or later.");
+                    "A queue can be created together with its topic only in state LIVE, with exactly one"
+                            + " partition, and if the cluster uses formats 2 or later.");
         }
         return TopicChanges.create(image, topic, created -> created.declared(queue));
     }

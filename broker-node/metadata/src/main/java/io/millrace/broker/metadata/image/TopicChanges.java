@@ -288,7 +288,8 @@ public final class TopicChanges {
                     + ".";
         }
         if (topic.placement() == Placement.RANGES && formats < Formats.THIRD) {
-            return "Adding partitions to a topic with placement RANGES needs formats 3. After upgrading all brokers, run: millrace cluster finalize";
+            return "Adding partitions to a topic with placement RANGES needs formats 3. After upgrading all"
+                    + " brokers, run: millrace cluster finalize";
         }
         for (QueueEntry queue : topic.queues().values()) {
             if (queue.state() != QueueEntry.State.LIVE) {
@@ -296,7 +297,8 @@ public final class TopicChanges {
             }
             if (queue.settings().keyed()) {
                 return "Queue " + queue.name()
-                        + " delivers the messages of each key in order, and adding partitions would break that order. Partitions can be added only if all queues of the topic are unordered.";
+                        + " delivers the messages of each key in order, and adding partitions would break"
+                        + " that order. Partitions can be added only if all queues of the topic are unordered.";
             }
         }
         return null;

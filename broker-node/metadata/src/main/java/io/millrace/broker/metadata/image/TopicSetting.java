@@ -50,7 +50,8 @@ public enum TopicSetting {
             null,
             Quantity.millis(1_000, days(7)).or("0", "no deduplication"),
             "0",
-            "Deduplication window. A record is not stored if one with the same message id was stored within this time."),
+            "Deduplication window. A record is not stored if one with the same message id was stored within"
+                    + " this time."),
     MIN_COMPACTION_LAG(
             "min.compaction.lag.millis",
             "min.compaction.lag.ms",

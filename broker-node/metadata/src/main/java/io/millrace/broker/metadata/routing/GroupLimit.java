@@ -67,7 +67,8 @@ public final class GroupLimit {
                                 GroupName.resource(QualifiedName.ofKey(name)),
                                 "Cannot create the group: the cluster has reached limits.groups ("
                                         + most
-                                        + "). Delete groups that are no longer used, or raise the limit on all brokers.",
+                                        + "). Delete groups that are no longer used, or raise the limit on"
+                                        + " all brokers.",
                                 new Fault.LimitHit("limits.groups", most, most))
                         .asException();
             }

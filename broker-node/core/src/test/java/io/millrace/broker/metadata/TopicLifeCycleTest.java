@@ -80,7 +80,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Creations and deletions that a crash cuts at every step: the reconciler finishes them after the next start. */
-final class TopicSagaTest {
+final class TopicLifeCycleTest {
     private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final QueueEntry QUEUE =
             new QueueEntry(new UUID(3, 3), "work", QueueEntry.State.LIVE, true, QueueEntry.Settings.DEFAULT);
