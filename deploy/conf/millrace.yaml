@@ -135,8 +135,8 @@ data-directory: /var/lib/millrace
 #limits.partitions: 500000
 
 # Maximum number of consumer groups in the cluster, divided equally among the data shards. At the limit, Kafka
-# groups without members and committed offsets are deleted, and otherwise creating a group fails. A group
-# counts once for every 249 characters of its name. Use the same value on all brokers.
+# groups without members and committed offsets are deleted, and otherwise creating a group fails. A group with
+# a long name counts as one group per 249 characters. Use the same value on all brokers.
 #limits.groups: 100000
 
 # How long a partition keeps the state of an idempotent producer after its last write. After that, batches
@@ -168,7 +168,7 @@ data-directory: /var/lib/millrace
 
 # Port for Kafka clients. 0 picks a free port, and -1 disables the listener. auto is 9092 on the loopback
 # address, but disables the listener if that port is in use, if listen.port is 0, if the broker is secured or
-# in a cluster, or until an upgrade from formats 2 is finalised. In a cluster, set it on all brokers or on
+# in a cluster, or until an upgrade from formats 2 is finalized. In a cluster, set it on all brokers or on
 # none.
 #kafka.port: auto
 

@@ -93,7 +93,8 @@ final class AtomicWrites {
             throw Fault.unknown(
                             ErrorCode.INTERNAL,
                             "topic/" + at,
-                            response.getResultsCount() + " results were returned for " + records.size() + " records")
+                            "the broker returned " + response.getResultsCount() + " results for " + records.size()
+                                    + " records")
                     .asException();
         }
         List<RecordMetadata> stored = new ArrayList<>();

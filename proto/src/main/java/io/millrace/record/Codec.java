@@ -59,7 +59,7 @@ sealed interface Codec permits GzipCodec, SnappyCodec, Lz4Codec, ZstdCodec {
             case SNAPPY -> SnappyCodec.INSTANCE;
             case LZ4 -> Lz4Codec.INSTANCE;
             case ZSTD -> ZstdCodec.INSTANCE;
-            case NONE -> throw new IllegalArgumentException("NONE has no codec");
+            case NONE -> throw new IllegalArgumentException("compression type NONE has no codec");
         };
     }
 

@@ -279,7 +279,7 @@ public final class Demo {
         checks.equal("events delivered to the group exactly once:", FlightFacts.EVENTS, replay.events());
         checks.none(
                 "each origin's events are in file order, despite the crash",
-                atEnd ? replay.problem() : Optional.of("the end was not reached"));
+                atEnd ? replay.problem() : Optional.of("the group did not reach the end of the topic"));
     }
 
     private boolean readAsGroup(Consumer consumer, Replay replay, LongPredicate enough) throws IOException {

@@ -43,6 +43,6 @@ final class CsvSeparator {
                 return CANDIDATES.charAt(at);
             }
         }
-        throw new IllegalStateException("no separator has the highest count");
+        throw new IllegalStateException("cannot determine the CSV separator");
     }
 }

@@ -41,7 +41,7 @@ enum Packing {
                 return isOpen ? null : each;
             }
         }
-        throw new IllegalStateException("no compression format matched");
+        throw new IllegalStateException("cannot determine the compression format");
     }
 
     private boolean begins(byte[] head, int length) {

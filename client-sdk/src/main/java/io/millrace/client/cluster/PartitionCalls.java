@@ -61,7 +61,8 @@ public record PartitionCalls(ClusterView cluster) {
                     throw Fault.unknown(
                                     ErrorCode.INTERNAL,
                                     "broker/" + each.getKey(),
-                                    answers.size() + " results were returned for " + asked.size() + " partitions")
+                                    "the broker returned " + answers.size() + " results for " + asked.size()
+                                            + " partitions")
                             .asException();
                 }
                 for (int i = 0; i < asked.size(); i++) {

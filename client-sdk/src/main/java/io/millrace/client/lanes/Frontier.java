@@ -49,7 +49,7 @@ final class Frontier {
 
     void finish(long offset) {
         if (!unfinished.remove(offset)) {
-            throw new IllegalStateException("offset " + offset + " is already finished");
+            throw new IllegalStateException("offset " + offset + " was already marked as processed");
         }
     }
 

@@ -121,7 +121,7 @@ final class OutboundBatch {
         if (encoded == null) {
             ProducerSession of = session;
             if (of == null) {
-                throw new IllegalStateException("a batch without a sequence cannot be sent");
+                throw new IllegalStateException("cannot send a batch that has no sequence number");
             }
             ByteString bytes =
                     SharedBytes.wrap(builder.build(compression, of.producerId(), of.producerEpoch(), baseSequence));

@@ -239,7 +239,8 @@ public final class ExtentRows {
     private static ExtentRow floor(Rows rows, ExtentRow lowest, long offset) {
         Row row = rows.floor(Family.EXTENTS, lowest.key(), ExtentRow.key(lowest.partition(), offset));
         if (row == null) {
-            throw new IllegalStateException("No extent between offset " + lowest + " and offset " + offset);
+            throw new IllegalStateException(
+                    "The index has no entry for offset " + offset + "; its first entry is " + lowest);
         }
         return ExtentRow.of(row);
     }

@@ -38,7 +38,7 @@ public record FileRow(int file, long liveBytes, long lastRaftIndex, long movedBy
                 || runs < 0
                 || (movedBytes > 0 && runs > 0)
                 || movedBytes > 0 != ShardLog.isMoved(file)) {
-            throw new IllegalArgumentException("Invalid file row: file " + file + " with " + liveBytes
+            throw new IllegalArgumentException("Invalid index entry for segment file " + file + " with " + liveBytes
                     + " live bytes up to index " + lastRaftIndex + ", " + movedBytes + " moved bytes");
         }
     }

@@ -65,8 +65,8 @@ public final class FileRows {
     static void subtract(Rows rows, int file, long bytes) {
         FileRow row = get(rows, file);
         if (row == null || row.liveBytes() < bytes) {
-            throw new IllegalStateException(
-                    "Cannot subtract " + bytes + " live bytes from file " + file + ", whose row is " + row);
+            throw new IllegalStateException("Inconsistent index: cannot release " + bytes + " bytes of segment file "
+                    + file + ", whose index entry is " + row);
         }
         put(rows, row.withLive(row.liveBytes() - bytes));
     }
@@ -79,7 +79,7 @@ public final class FileRows {
      */
     public static void moved(Rows rows, int file, long movedBytes, long lastRaftIndex) {
         if (get(rows, file) != null) {
-            throw new IllegalStateException("File " + file + " is new, but already has a row in the index");
+            throw new IllegalStateException("The new segment file " + file + " already exists in the index");
         }
         put(rows, new FileRow(file, 0, lastRaftIndex, movedBytes));
     }

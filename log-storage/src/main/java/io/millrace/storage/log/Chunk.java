@@ -73,7 +73,8 @@ final class Chunk {
         if (left == 0) {
             pool.give(memory);
         } else if (left < 0) {
-            throw new IllegalStateException("chunk released too often: " + file + ":" + base);
+            throw new IllegalStateException(
+                    "buffer was released more often than it was retained: " + file + ":" + base);
         }
     }
 }

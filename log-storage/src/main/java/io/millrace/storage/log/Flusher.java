@@ -111,7 +111,7 @@ final class Flusher {
     }
 
     private StorageException failure(@Nullable Throwable cause) {
-        Throwable reason = cause == null ? new IllegalStateException("a flush failed without a cause") : cause;
+        Throwable reason = cause == null ? new IllegalStateException("the flush failed for an unknown reason") : cause;
         if (reason instanceof StorageException known && known.kind() == StorageException.Kind.CLOSED) {
             return known;
         }

@@ -161,8 +161,7 @@ final class LogRecovery {
                 LOG.info("{}: renamed {} to {}", directory, found, name);
             } else {
                 LOG.error(
-                        "{} contains both {} and {}. Using the second file and leaving the first unchanged:"
-                                + " an earlier release did not find the first file and created a new one",
+                        "{} contains both {} and {}. An earlier release created the second file because it did not find the first. Using the second file and leaving the first unchanged",
                         directory,
                         found,
                         name);
@@ -338,13 +337,13 @@ final class LogRecovery {
             throws IOException {
         String what = SegmentName.of(file) + " at " + position + ": " + reason;
         if (fileFollows) {
-            throw corrupt(what + "; this data had been fsynced, because a later file exists");
+            throw corrupt(what + "; the data was corrupted after it was fsynced, as a later segment file exists");
         }
         for (int at = scanner.nextHeader(position); at >= 0; at = scanner.nextHeader(at + FrameHeader.ALIGNMENT)) {
             FrameHeader later = scanner.header(at);
             if (later != null && later.flushStart() > position) {
-                throw corrupt(
-                        what + "; this data had been fsynced, because a later flush began at " + later.flushStart());
+                throw corrupt(what + "; the data was corrupted after it was fsynced, as a later flush began at "
+                        + later.flushStart());
             }
         }
     }

@@ -124,7 +124,8 @@ public final class RatisHost implements AutoCloseable {
             RatisEvents events,
             FailStop failStop) {
         if (config.isAlone() != (exchange == null)) {
-            throw new IllegalArgumentException("peers and replication connections must be configured together");
+            throw new IllegalArgumentException(
+                    "replication connections must be configured if, and only if, the broker has peers");
         }
         RatisHost host = new RatisHost(config, exchange, events, failStop);
         try {

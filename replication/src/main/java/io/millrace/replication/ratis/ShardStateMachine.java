@@ -135,7 +135,7 @@ final class ShardStateMachine<R>
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws StateMachineException {
         if (!(request.getMessage() instanceof ProposalMessage<?> message)) {
-            throw new StateMachineException(name + " accepts entries only from its own writer", false);
+            throw new StateMachineException(name + " does not accept writes from external Raft clients", false);
         }
         return TransactionContext.newBuilder()
                 .setStateMachine(this)

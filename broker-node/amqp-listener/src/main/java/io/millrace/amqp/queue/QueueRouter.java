@@ -293,6 +293,6 @@ public final class QueueRouter {
     }
 
     private RemoteQueues others() {
-        return Objects.requireNonNull(others, "a standalone broker leads all queues");
+        return Objects.requireNonNull(others, "a standalone broker cannot forward queue requests");
     }
 }

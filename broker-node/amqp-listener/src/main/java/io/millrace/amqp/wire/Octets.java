@@ -33,7 +33,8 @@ final class Octets {
 
     byte[] full() {
         if (filled != bytes.length) {
-            throw new IllegalStateException("only " + filled + " of " + bytes.length + " bytes are filled");
+            throw new IllegalStateException(
+                    "incomplete AMQP frame: only " + filled + " of " + bytes.length + " bytes were written");
         }
         return bytes;
     }

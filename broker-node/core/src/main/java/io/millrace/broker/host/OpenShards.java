@@ -310,7 +310,7 @@ public final class OpenShards implements AutoCloseable {
                 throw Fault.of(
                                 ErrorCode.SHARD_UNAVAILABLE,
                                 "shard/" + id,
-                                "The state of the replica has changed since its damage was detected.")
+                                "The replica was not rebuilt, because its state has changed since the damage was detected.")
                         .asException();
             }
             quarantine.refilling(id);

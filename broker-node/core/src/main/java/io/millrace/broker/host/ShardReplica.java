@@ -139,7 +139,7 @@ final class ShardReplica implements AutoCloseable {
 
     private Shard data() {
         if (shard == null) {
-            throw new IllegalStateException("shard " + id + " is the metadata");
+            throw new IllegalStateException("shard " + id + " is the metadata shard, not a data shard");
         }
         return shard;
     }

@@ -91,7 +91,7 @@ public final class ShardTimes {
             store();
         } catch (RuntimeException e) {
             // An exception that escapes would end the periodic task for good.
-            LOG.warn("Failed to advance the shard clocks; will retry", e);
+            LOG.warn("Failed to update the time that shards use for retention; will retry", e);
         }
     }
 

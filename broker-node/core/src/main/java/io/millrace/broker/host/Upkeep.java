@@ -304,7 +304,7 @@ public final class Upkeep implements AutoCloseable {
             } catch (RuntimeException e) {
                 if (isNew(sweepTrouble, shard, e)) {
                     LOG.warn(
-                            "Failed to delete expired records of shard {} that follow a record that is still needed; will retry",
+                            "Failed to delete expired records between retained records in shard {}; will retry",
                             shard.id(),
                             e);
                 }

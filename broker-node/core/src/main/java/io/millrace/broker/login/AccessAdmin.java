@@ -433,8 +433,7 @@ public final class AccessAdmin {
         if (access == null) {
             throw invalid(
                     "cluster",
-                    "Only administrators may do this. Log in as an administrator. A broker that is not secured has"
-                            + " no users.");
+                    "This operation requires an administrator, but a broker that is not secured has no users.");
         }
         return access;
     }

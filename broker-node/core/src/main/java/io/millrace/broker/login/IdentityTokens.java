@@ -126,7 +126,7 @@ final class IdentityTokens {
                             "Cannot verify the token because the broker cannot read the keys of the identity provider. Try again.")
                     .asException();
         } catch (ParseException | ExpiredJWTException e) {
-            LOG.debug("A token is not a JWT, or has expired");
+            LOG.debug("Rejected a token that is not a JWT or has expired");
             return null;
         } catch (BadJOSEException | JOSEException e) {
             return refuse(String.valueOf(e.getMessage()));

@@ -82,7 +82,7 @@ final class KnownPasswords {
             mac.init(key);
             return new Secret(mac.doFinal(password.getBytes(StandardCharsets.UTF_8)));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Java lacks " + MAC, e);
+            throw new IllegalStateException("The JVM does not support " + MAC, e);
         }
     }
 }

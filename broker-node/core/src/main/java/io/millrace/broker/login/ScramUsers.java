@@ -34,7 +34,7 @@ public record ScramUsers(MetadataShard metadata) {
             throw Fault.of(
                             ErrorCode.INVALID_REQUEST,
                             "cluster",
-                            "The broker has no users because the setting security is not on.")
+                            "User management is disabled because the broker setting 'security' is not 'on'.")
                     .asException();
         }
         return caller.administer(Operation.ALTER, Resource.administered("user/" + name), false);

@@ -116,7 +116,7 @@ final class Credentials {
     /** Returns the context of the ports for brokers. */
     SslContext brokers() {
         if (brokers == null) {
-            throw new IllegalStateException("the certificate is not for connections between brokers");
+            throw new IllegalStateException("the certificate is not valid for inter-broker connections");
         }
         return brokers;
     }
@@ -135,7 +135,7 @@ final class Credentials {
                                         revoked)))
                         .build();
             } catch (GeneralSecurityException | SSLException e) {
-                throw new IllegalStateException("TLS to broker " + expected + " is not possible", e);
+                throw new IllegalStateException("cannot set up TLS for the connection to broker " + expected, e);
             }
         });
     }

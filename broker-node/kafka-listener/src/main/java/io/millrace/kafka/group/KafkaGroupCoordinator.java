@@ -294,7 +294,7 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
 
     private static RunningGroup present(@Nullable RunningGroup group) {
         if (group == null) {
-            throw new IllegalStateException("the group should have been created");
+            throw new IllegalStateException("the group is unexpectedly missing after it was created");
         }
         return group;
     }

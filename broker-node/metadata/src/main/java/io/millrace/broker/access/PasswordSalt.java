@@ -25,7 +25,7 @@ public final class PasswordSalt {
             digest.update((mechanism.saslName() + " " + user).getBytes(StandardCharsets.UTF_8));
             return Arrays.copyOf(digest.digest(), ScramVerifier.SALT_BYTES);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Java lacks SHA-256", e);
+            throw new IllegalStateException("The JVM does not support SHA-256", e);
         }
     }
 }

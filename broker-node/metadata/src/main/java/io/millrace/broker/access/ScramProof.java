@@ -57,7 +57,7 @@ public final class ScramProof {
         try {
             return MessageDigest.getInstance(digest(mechanism)).digest(key);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Java lacks " + digest(mechanism), e);
+            throw new IllegalStateException("The JVM does not support " + digest(mechanism), e);
         }
     }
 
@@ -75,7 +75,7 @@ public final class ScramProof {
             mac.init(new SecretKeySpec(key.reveal(), name));
             return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Java lacks " + name, e);
+            throw new IllegalStateException("The JVM does not support " + name, e);
         }
     }
 }

@@ -68,7 +68,7 @@ public record ScramVerifier(Mechanism mechanism, byte[] salt, int rounds, Secret
                     new Secret(MessageDigest.getInstance(mechanism.digest).digest(clientKey)),
                     new Secret(mac(mechanism, salted, "Server Key")));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Java lacks " + mechanism.mac, e);
+            throw new IllegalStateException("The JVM does not support " + mechanism.mac, e);
         }
     }
 

@@ -48,7 +48,7 @@ public final class TokenText {
             return new Secret(MessageDigest.getInstance("SHA-256")
                     .digest(Arrays.copyOfRange(bytes, ID_BYTES, ID_BYTES + SECRET_BYTES)));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Java lacks SHA-256", e);
+            throw new IllegalStateException("The JVM does not support SHA-256", e);
         }
     }
 

@@ -52,7 +52,7 @@ public final class SilentBrokers {
                 executor.execute(() -> silent.forEach(this::notifyListeners));
             }
         } catch (RejectedExecutionException e) {
-            LOG.debug("The broker is stopping and closes all its connections", e);
+            LOG.debug("Closing all connections because the broker is stopping", e);
         }
     }
 

@@ -219,7 +219,7 @@ public final class Settings {
             "100000",
             "Maximum number of consumer groups in the cluster, divided equally among the data shards. At the"
                     + " limit, Kafka groups without members and committed offsets are deleted, and otherwise creating"
-                    + " a group fails. A group counts once for every 249 characters of its name. Use the same value on"
+                    + " a group fails. A group with a long name counts as one group per 249 characters. Use the same value on"
                     + " all brokers.");
     public static final Setting<Duration> PRODUCER_EXPIRY = Setting.duration(
             "limits.producer-expiry",
@@ -277,7 +277,7 @@ public final class Settings {
             AUTO,
             "Port for Kafka clients. 0 picks a free port, and -1 disables the listener. auto is 9092 on the"
                     + " loopback address, but disables the listener if that port is in use, if listen.port is 0, if"
-                    + " the broker is secured or in a cluster, or until an upgrade from formats 2 is finalised. In a"
+                    + " the broker is secured or in a cluster, or until an upgrade from formats 2 is finalized. In a"
                     + " cluster, set it on all brokers or on none.");
     public static final Setting<String> KAFKA_HOST = Setting.text(
             "kafka.host",

@@ -124,8 +124,8 @@ final class SettingsFile {
         }
         for (NodeTuple tuple : mapping.getValue()) {
             if (!(tuple.getKeyNode() instanceof ScalarNode key)) {
-                throw refused(kind(tuple.getKeyNode()) + " was found where a setting name was expected "
-                        + place(tuple.getKeyNode()));
+                throw refused(
+                        kind(tuple.getKeyNode()) + " was found instead of a setting name " + place(tuple.getKeyNode()));
             }
             readSetting(path.isEmpty() ? key.getValue() : path + "." + key.getValue(), line(key), tuple.getValueNode());
         }

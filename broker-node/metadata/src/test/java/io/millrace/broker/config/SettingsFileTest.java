@@ -98,7 +98,7 @@ final class SettingsFileTest {
                 "listen: {prot: 1}     | Unknown setting 'listen.prot' (millrace.yaml, line 2). Did you mean"
                         + " 'listen.port'?",
                 "lisen:                | Unknown setting 'lisen' (millrace.yaml, line 2)",
-                "[a]: 1                | a list was found where a setting name was expected (millrace.yaml, line 2)",
+                "[a]: 1                | a list was found instead of a setting name (millrace.yaml, line 2)",
                 "a: b: c               | millrace.yaml is not valid YAML: mapping values are not allowed here (line 2)",
                 "listen: &a {b: *a}    | where settings were expected (millrace.yaml, line 2)",
                 "listen.port: 70000    | listen.port: '70000' (millrace.yaml, line 2) is out of range",

@@ -247,7 +247,9 @@ public final class InspectCommand implements Callable<Integer> {
                             ? "an unreferenced copy, which is removed at the next start"
                             : isValid
                                     ? "valid"
-                                    : isInside[0] ? "DAMAGED" : "a torn end, which is truncated at the next start";
+                                    : isInside[0]
+                                            ? "DAMAGED"
+                                            : "incomplete last write, which is truncated at the next start";
             out.printf(
                     Locale.ROOT,
                     "  segment %s: %s %s, %d of %d byte(s) live, %s%n",

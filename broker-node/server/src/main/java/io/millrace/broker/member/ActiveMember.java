@@ -125,7 +125,7 @@ public final class ActiveMember implements AutoCloseable {
             BrokerStatus status = membership.peers().status(broker, nanos.getAsLong() + ASK_NANOS);
             return status.isStarting() ? LeaderBalance.Presence.STARTING : LeaderBalance.Presence.SETTLED;
         } catch (FaultException e) {
-            LOG.debug("Not transferring leadership to broker {} now: {}", broker, e.getMessage());
+            LOG.debug("Postponing the leadership transfer to broker {}: {}", broker, e.getMessage());
             return LeaderBalance.Presence.AWAY;
         }
     }
@@ -245,7 +245,7 @@ public final class ActiveMember implements AutoCloseable {
                     entry.id());
             var unused = started.outcome().thenAccept(refusal -> refusal.ifPresent(onRefusal));
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a registration fails with a value", e);
+            throw new IllegalStateException("broker registration failed unexpectedly", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

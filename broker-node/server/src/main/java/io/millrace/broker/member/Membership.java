@@ -287,7 +287,7 @@ public final class Membership implements AutoCloseable {
 
         @Override
         public void connection(int broker, boolean isUp) {
-            LOG.debug("Stream to broker {} {}", broker, isUp ? "is up" : "broke");
+            LOG.debug("Stream to broker {} {}", broker, isUp ? "is up" : "is down");
             if (isUp) {
                 silent.connected(broker);
             }

@@ -141,7 +141,7 @@ final class Registration implements AutoCloseable {
                             ErrorCode.NEWER_FORMAT,
                             "cluster/" + image.clusterId(),
                             "The cluster has used formats " + image.formats()
-                                    + " since its last upgrade was finalised, but this broker supports only formats up to "
+                                    + " since its last upgrade was finalized, but this broker supports only formats up to "
                                     + Formats.NEWEST + ". Upgrade the broker.")
                     .asException();
         }

@@ -98,7 +98,7 @@ record ReplicaCalls(Peer self, OwnReplicas own, ReplicaCopies copies, MetadataVi
                             ErrorCode.SHARD_UNAVAILABLE,
                             "shard/" + shard,
                             "The replica on broker " + self.broker()
-                                    + " still follows a leader. It will be closed once the leader has removed it from the shard's members.")
+                                    + " cannot be closed yet: the leader has not removed it from the shard's replica set.")
                     .asException();
         }
     }

@@ -58,7 +58,7 @@ final class StuckReplicas implements RatisEvents {
             all.reopen(shard);
             LOG.info("Reopened shard {}", shard);
         } catch (FaultException e) {
-            LOG.info("Did not reopen shard {}: {}", shard, e.fault());
+            LOG.info("Cannot reopen shard {}: {}", shard, e.fault());
         } catch (RuntimeException e) {
             LOG.error("Failed to reopen shard {}; will retry", shard, e);
         } finally {

@@ -169,7 +169,8 @@ public final class Assignment {
         while (to != fullest) {
             Step step = ways.get(to);
             if (step == null) {
-                throw new IllegalStateException("the chain of partition moves has no start");
+                throw new IllegalStateException(
+                        "cannot balance the partition assignment: no member to move a partition from");
             }
             to.add(take(step.from(), to, step.topic()));
             to = step.from();
@@ -184,7 +185,8 @@ public final class Assignment {
     private PartitionId take(Share from, Share to, UUID topic) {
         TreeSet<Integer> numbers = from.owned.get(topic);
         if (numbers == null) {
-            throw new IllegalStateException("the member has no partition of the topic to move");
+            throw new IllegalStateException(
+                    "cannot balance the partition assignment: the member owns no partition of the topic");
         }
         PartitionId taken = numbers.descendingSet().stream()
                 .map(number -> new PartitionId(topic, number))

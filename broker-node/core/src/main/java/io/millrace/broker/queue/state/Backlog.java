@@ -113,7 +113,8 @@ public final class Backlog {
         Job job = new Job(offset, facts, lane, expiresNanos(facts), 0, attempt, failures, 0);
         if (lane != null) {
             if (lane.out() != null) {
-                throw new IllegalStateException("two records with key " + lane.key() + " are leased");
+                throw new IllegalStateException(
+                        "key ordering violated: two records with key " + lane.key() + " are leased at the same time");
             }
             lane.out(job);
         }

@@ -57,7 +57,8 @@ final class AdmittedCall<Q, A> extends RefusableCall<Q, A> {
         this.caller = caller;
         this.mayForward = mayForward;
         this.rules = rules;
-        this.memory = new RequestMemory(stream.buffers(), () -> reset("a waiting request held memory for too long"));
+        this.memory = new RequestMemory(
+                stream.buffers(), () -> reset("the request held memory for too long while it was queued"));
     }
 
     ServerCall.Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
