@@ -22,9 +22,9 @@ data-directory: /var/lib/millrace
 # HTTP port for the console, /metrics, /livez and /readyz. 0 picks a free port.
 #http.port: 7071
 
-# Comma-separated host names under which other machines and proxies can reach the console of a broker without
-# authentication; * allows any name. Anyone who can reach the HTTP port then has full access. If empty, the
-# console is available only on this machine.
+# Comma-separated list of host names that are allowed in console URLs when authentication is disabled; *
+# allows any name. If set, anyone who can reach the HTTP port has full access. If empty, the console is
+# available only on this machine.
 #http.console-hosts:
 
 # ID of the cluster (a UUID). If empty, the ID in the data directory is used, or one is generated for a new
@@ -37,9 +37,9 @@ data-directory: /var/lib/millrace
 # Rack or availability zone of this broker.
 #cluster.rack:
 
-# Comma-separated addresses (host:port, with the port of cluster.port) of brokers in the cluster. A new
-# cluster starts with 1, 3 or 5 brokers, which all use the same list and are all included in it. A broker that
-# joins later lists some running brokers. If empty, the broker is standalone.
+# Comma-separated list of seed brokers, as host:port. Use each broker's cluster.port. To create a cluster,
+# list all 1, 3 or 5 initial brokers, and use the same list on each. To join an existing cluster, list some of
+# its running brokers. If empty, the broker is standalone.
 #cluster.seeds:
 
 # Address that the three inter-broker ports listen on. If empty, listen.host is used. In a secured cluster,
@@ -61,22 +61,22 @@ data-directory: /var/lib/millrace
 # Inter-broker port for replicating record data.
 #cluster.payload-port: 7074
 
-# Number of Raft log entries that each shard retains for new or lagging replicas. An entry uses a few hundred
-# bytes of memory, and the number is reduced if all shards together would use more than an eighth of the heap.
-# A replica that needs older entries copies the whole shard from the leader.
+# Number of Raft log entries that each shard retains for new or lagging replicas. A replica that needs older
+# entries copies the whole shard from the leader. Each entry uses a few hundred bytes of memory. Fewer entries
+# are retained if the total would exceed an eighth of the heap.
 #cluster.retained-entries: 200000
 
 # Maximum size of the record data that each shard retains on disk for new or lagging replicas; see
 # cluster.retained-entries.
 #cluster.retained-bytes: 2GiB
 
-# Maximum total rate, in bytes per second, at which this broker copies shards from other brokers. Data that
-# the broker already has also counts towards the limit.
+# Maximum total rate, in bytes per second, at which this broker copies shards from other brokers. Data that a
+# copy reuses from the local disk also counts towards the limit.
 #cluster.copy-rate: 64MiB
 
-# Number of data shards of a new standalone broker, or per seed broker of a new cluster. A shard is a Raft
-# group that holds many partitions. auto is a quarter of the CPUs, at least 1 and at most 2. The setting has
-# no effect on an existing data directory.
+# Number of data shards to create for each initial broker. A shard is a Raft group that holds many partitions.
+# auto means 2 on a machine with at least 8 CPUs, and otherwise 1. The setting has no effect on an existing
+# data directory.
 #storage.shards: auto
 
 # Maximum size of a segment file.
@@ -85,12 +85,12 @@ data-directory: /var/lib/millrace
 # Minimum free disk space. Below it, writes are rejected with STORAGE_FULL.
 #storage.disk-reserve: 1GiB
 
-# Maximum total rate, in bytes per second, at which the broker copies live data out of fragmented or mostly
-# obsolete segment files so that they can be deleted.
+# Maximum total rate, in bytes per second, at which the broker rewrites fragmented or mostly obsolete segment
+# files to reclaim disk space.
 #storage.rewrite-rate: 32MiB
 
-# Total rate, in bytes per second, at which the broker scrubs its data: it reads all files to detect
-# corruption while other replicas can still repair it. 0 disables scrubbing.
+# Total read rate of the data scrubber, in bytes per second. The scrubber reads all files in the background to
+# detect corruption early. 0 disables scrubbing.
 #storage.scrub-rate: 8MiB
 
 # Interval between the starts of two scrub passes. If a pass takes longer, the next one starts immediately.
@@ -105,8 +105,8 @@ data-directory: /var/lib/millrace
 
 # Maximum total size of the requests and responses that the broker holds in memory. At the limit, the broker
 # applies backpressure to clients. The memory limits for incomplete requests, parsed requests, queues and
-# group members are derived from it. auto is a fifth of the heap, but at most a third of (heap - 160MiB), and
-# at least 16MiB.
+# group members are derived from it. auto means the smaller of heap / 5 and (heap - 160MiB) / 3, but at least
+# 16MiB.
 #limits.bytes-in-flight: auto
 
 # Maximum number of concurrent gRPC calls (streams) per connection.
@@ -134,9 +134,10 @@ data-directory: /var/lib/millrace
 # the same value on all brokers.
 #limits.partitions: 500000
 
-# Maximum number of consumer groups in the cluster, divided equally among the data shards. At the limit, Kafka
-# groups without members and committed offsets are deleted, and otherwise creating a group fails. A group with
-# a long name counts as one group per 249 characters. Use the same value on all brokers.
+# Maximum number of consumer groups in the cluster, divided equally among the data shards. At the limit, the
+# broker deletes Kafka groups that have neither members nor committed offsets. If there are none, creating a
+# group fails. A group with a long name counts as one group per 249 characters. Use the same value on all
+# brokers.
 #limits.groups: 100000
 
 # How long a partition keeps the state of an idempotent producer after its last write. After that, batches
@@ -144,11 +145,13 @@ data-directory: /var/lib/millrace
 # batches are no longer detected.
 #limits.producer-expiry: 7d
 
-# How long a slow client may hold memory that other clients are waiting for before its connection or stream is
-# closed. For a client that stalls in the middle of a request, the limit is a tenth of this time.
+# Timeout for slow clients that hold memory which other clients need. After the timeout, the broker closes the
+# slow connection or stream. A tenth of the timeout applies to a client that stalls in the middle of a
+# request.
 #limits.stall-time: 30s
 
-# Default number of partitions of a new topic. auto is 4, or 1 for topics created by Kafka clients.
+# Default number of partitions of a new topic. With auto, topics created by Kafka clients get 1 partition, and
+# other topics get 4.
 #defaults.partitions: auto
 
 # How a new topic maps keys to partitions by default. With ranges, each partition owns a range of key hashes.
@@ -166,10 +169,10 @@ data-directory: /var/lib/millrace
 # deleted. 0 means no size limit. Use the same value on all brokers.
 #defaults.retention-bytes: 0
 
-# Port for Kafka clients. 0 picks a free port, and -1 disables the listener. auto is 9092 on the loopback
-# address, but disables the listener if that port is in use, if listen.port is 0, if the broker is secured or
-# in a cluster, or until an upgrade from formats 2 is finalized. In a cluster, set it on all brokers or on
-# none.
+# Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured
+# standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also
+# disables the listener if port 9092 is in use, if listen.port is 0, or if an upgrade from formats 2 is not
+# finalized yet. In a cluster, set this port on all brokers or on none.
 #kafka.port: auto
 
 # Address that the Kafka port listens on. If empty, listen.host is used. Ignored if kafka.port is auto.
@@ -202,11 +205,11 @@ data-directory: /var/lib/millrace
 #kafka.idle-time: 10m
 
 # Maximum size of a Produce request, which may contain one batch per partition. The broker closes a connection
-# that sends a larger request. A single batch of limits.max-batch-bytes is always accepted. auto is 100MiB,
-# but at most a third of (heap - 160MiB).
+# that sends a larger request. A single batch of limits.max-batch-bytes is always accepted. auto means the
+# smaller of 100MiB and (heap - 160MiB) / 3.
 #kafka.max-request-bytes: auto
 
-# Number of network threads for Kafka connections. auto is a quarter of the CPUs, at least 1.
+# Number of network threads for Kafka connections. auto means one thread per 4 CPUs, but at least 1.
 #kafka.threads: auto
 
 # Maximum number of members in a Kafka consumer group.
@@ -216,9 +219,9 @@ data-directory: /var/lib/millrace
 # rebalance.
 #kafka.group-initial-delay: 200ms
 
-# Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. auto is 5672 on
-# the loopback address, but disables the listener if that port is in use, if listen.port is 0, or if the
-# broker is secured.
+# Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. With auto, an
+# unsecured broker listens on port 5672 of the loopback address, unless that port is in use or listen.port is
+# 0. A secured broker needs an explicit port.
 #amqp.port: auto
 
 # Address that the AMQP port listens on. If empty, a secured broker uses listen.host, and any other broker
@@ -229,13 +232,13 @@ data-directory: /var/lib/millrace
 # name is RabbitMQ. For example, with any other name, Celery tasks with a countdown block their workers.
 #amqp.product: RabbitMQ
 
-# Heartbeat interval that the broker proposes to AMQP clients, rounded up to whole seconds. The value that the
-# client returns is used. 0s proposes no heartbeats.
+# Heartbeat interval that the broker proposes to AMQP clients, rounded up to whole seconds. The client chooses
+# the final value. 0s proposes to disable heartbeats.
 #amqp.heartbeat: 60s
 
-# Number of acks per AMQP consumer that may still be replicating without delaying the next delivery. After a
-# broker crash, at most the prefetch count plus this number of messages are redelivered. A larger window
-# speeds up consumers with a small prefetch count.
+# Maximum number of acks per AMQP consumer that the broker replicates in the background while it continues to
+# deliver. A larger value speeds up consumers with a small prefetch count. After a broker crash, up to this
+# many messages may be redelivered in addition to the prefetch count.
 #amqp.ack-window: 1
 
 # How long a new AMQP queue retains completed messages for replay, measured from when they were published.

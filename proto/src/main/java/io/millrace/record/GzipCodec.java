@@ -68,7 +68,7 @@ final class GzipCodec implements Codec {
         @Override
         public int read(byte[] target, int position, int length) throws IOException {
             if (++depth > MAX_EMPTY_MEMBERS) {
-                throw new IOException("it has more than " + MAX_EMPTY_MEMBERS + " consecutive empty members");
+                throw new IOException("the stream has more than " + MAX_EMPTY_MEMBERS + " consecutive empty members");
             }
             return super.read(target, position, length);
         }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
             "  millrace cert renew --out certs",
             "  millrace cert renew --out certs --authority",
             "",
-            "If you renew the CA with --authority, copy ca.pem to all brokers and clients first, and wait 10 seconds before you copy the other files."
+            "After you renew the CA (--authority), install the files in two steps. First copy ca.pem to all brokers and clients. Wait 10 seconds for them to reload it, then copy the new broker certificates and keys."
         })
 final class CertRenewCommand extends TerminalCommand {
     @Option(

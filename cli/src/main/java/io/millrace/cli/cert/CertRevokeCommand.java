@@ -21,10 +21,7 @@ import picocli.CommandLine.Option;
         header = "Revoke the certificates of a user or a broker.",
         description = {
             "The user's open streams, or the broker's connections, are closed within a second.",
-            "To replace a certificate, first install the new one in the application or broker, then"
-                    + " pass it to --keep. The option is required for brokers. If you omit it for a user,"
-                    + " certificates created within the next hour are also revoked, because certificates are"
-                    + " backdated by one hour."
+            "To replace a certificate, install the new certificate first, then revoke the older ones with --keep NEW_CERTIFICATE. Brokers require --keep. Without --keep, a user's certificates that are issued in the next hour are revoked too, because certificates are backdated by one hour."
         },
         footer = {
             "",

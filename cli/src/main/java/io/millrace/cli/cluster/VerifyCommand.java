@@ -24,8 +24,7 @@ import picocli.CommandLine.Option;
         name = "verify",
         header = "Verify that all replicas of each shard contain the same records.",
         description = {
-            "Compares each partition's start and end offsets, and a checksum of everything ever"
-                    + " appended to it, at the same log entry on all replicas. With --deep, each replica also"
+            "Compares the start offset, end offset and checksum of each partition across its replicas, at the same Raft log position. With --deep, each replica also"
                     + " reads all its stored data and verifies the checksums, and the results are compared."
         },
         footer = {

@@ -44,7 +44,7 @@ public final class Lookahead extends InputStream {
                 return result;
             }
             if (isAll) {
-                throw new IllegalStateException("format detection returned no result");
+                throw new IllegalStateException("cannot detect the format of the input");
             }
             more();
         }

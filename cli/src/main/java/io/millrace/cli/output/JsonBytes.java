@@ -78,7 +78,7 @@ final class JsonBytes {
         } catch (JacksonException e) {
             return false;
         } catch (IOException e) {
-            throw new IllegalStateException("reading from memory failed", e);
+            throw new IllegalStateException("failed to read JSON from an in-memory buffer", e);
         }
     }
 

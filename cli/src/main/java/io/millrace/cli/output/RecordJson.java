@@ -28,7 +28,7 @@ public final class RecordJson {
             json.setPrettyPrinter(new DefaultPrettyPrinter());
             write(json, value);
         } catch (IOException e) {
-            throw new IllegalStateException("writing to memory failed", e);
+            throw new IllegalStateException("failed to write to an in-memory buffer", e);
         }
         return text.toString();
     }

@@ -25,7 +25,7 @@ public final class RecordYaml {
         try (JsonGenerator yaml = YAML.createGenerator(text)) {
             RecordJson.write(yaml, value);
         } catch (IOException e) {
-            throw new IllegalStateException("writing to memory failed", e);
+            throw new IllegalStateException("failed to write to an in-memory buffer", e);
         }
         return text.toString().stripTrailing();
     }

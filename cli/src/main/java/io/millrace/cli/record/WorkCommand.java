@@ -55,7 +55,7 @@ public final class WorkCommand extends ClientCommand {
     @Option(
             names = {"-n", "--max"},
             paramLabel = "N",
-            description = "Stop after this number of messages have been acknowledged or marked as dead.")
+            description = "Stop after processing this many messages. Acknowledged and dead messages both count.")
     private @Nullable Long max;
 
     @Option(

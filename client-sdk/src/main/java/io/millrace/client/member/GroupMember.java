@@ -177,7 +177,9 @@ public final class GroupMember {
         LOG.debug(
                 "Left group {} ({})",
                 settings.group(),
-                heard ? "confirmed by the coordinator" : "not confirmed; the session will time out");
+                heard
+                        ? "the group coordinator confirmed the leave request"
+                        : "the group coordinator did not respond, so the session will time out");
         thread.execute(() -> {
             abandon("the member has left the group");
             thread.shutdown();

@@ -53,7 +53,7 @@ record BatchEnds(Settlement settlement, BatchSource batches) {
 
     private static void endOnce(OutboundBatch batch) {
         if (batch.ended()) {
-            throw new IllegalStateException("the batch is already completed");
+            throw new IllegalStateException("the producer batch was already completed");
         }
         batch.end();
     }

@@ -484,7 +484,7 @@ public final class JobLoop {
             }
             // The lease must not expire before the next check.
             if (left <= tickNanos()) {
-                giveUp(job, "its lease could not be renewed in time");
+                giveUp(job, "the message's lease could not be renewed in time");
             } else if (job.line().unheardNanos(machineNanos.getAsLong()) > graceNanos - tickNanos()) {
                 giveUp(job, "the broker is not responding");
             } else if (!job.isExtending() && (left < leaseNanos / 2 || isMoved(job))) {

@@ -207,7 +207,7 @@ public final class Rewriter {
                     Extent copy = target.copy(extent.partition(), extent.baseOffset(), buffer.position(0));
                     moves.add(new Move(extent, copy));
                 } else {
-                    LOG.warn("Cannot move {} because it is corrupt; its segment file is retained", extent);
+                    LOG.warn("Cannot reclaim a segment file because it contains corrupt records: {}", extent);
                     leaveAlone(Set.of(extent.file()));
                 }
             } catch (StorageException e) {

@@ -76,7 +76,7 @@ final class MetaRows {
     /** Prevents the layers above from changing the index's own rows. */
     static void checkWritable(Family family, byte[] key) {
         if (family == Family.META && key.length > 0 && key[0] == 0) {
-            throw new IllegalArgumentException("META keys that begin with 0 are reserved for the index");
+            throw new IllegalArgumentException("Metadata keys that start with a zero byte are reserved by the index");
         }
     }
 

@@ -201,7 +201,7 @@ final class Overlay implements Rows, RowSource {
         private void visitNext() {
             Map.Entry<byte[], byte[]> change = next;
             if (change == null) {
-                throw new IllegalStateException("no more changes");
+                throw new IllegalStateException("the index transaction has no more changes to iterate over");
             }
             advance();
             if (change.getValue() != DELETED) {

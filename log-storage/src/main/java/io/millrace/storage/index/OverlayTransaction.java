@@ -83,7 +83,7 @@ final class OverlayTransaction implements PartitionIndex.Transaction {
     private Overlay rows() {
         owner.checkOpen();
         if (done) {
-            throw new StorageException(Kind.CLOSED, "The transaction is closed");
+            throw new StorageException(Kind.CLOSED, "The index transaction is closed");
         }
         return rows;
     }

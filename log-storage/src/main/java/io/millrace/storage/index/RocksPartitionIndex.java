@@ -58,7 +58,7 @@ final class RocksPartitionIndex implements PartitionIndex {
     @Override
     public Transaction begin() {
         if (open != null) {
-            throw new IllegalStateException("A transaction is already open");
+            throw new IllegalStateException("An index transaction is already open");
         }
         checkWritable();
         RocksSource source = store.latest();
@@ -269,17 +269,17 @@ final class RocksPartitionIndex implements PartitionIndex {
 
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            throw new UnsupportedOperationException("A view is read-only");
+            throw new UnsupportedOperationException("Cannot write to a read-only view of the index");
         }
 
         @Override
         public void delete(Family family, byte[] key) {
-            throw new UnsupportedOperationException("A view is read-only");
+            throw new UnsupportedOperationException("Cannot write to a read-only view of the index");
         }
 
         @Override
         public void deleteRange(Family family, byte[] from, byte[] to) {
-            throw new UnsupportedOperationException("A view is read-only");
+            throw new UnsupportedOperationException("Cannot write to a read-only view of the index");
         }
 
         @Override

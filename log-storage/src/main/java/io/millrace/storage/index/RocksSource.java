@@ -162,7 +162,7 @@ final class RocksSource implements RowSource, AutoCloseable {
         store.enter();
         if (released) {
             store.leave();
-            throw new StorageException(StorageException.Kind.CLOSED, "The view or transaction is closed");
+            throw new StorageException(StorageException.Kind.CLOSED, "The index view or transaction is closed");
         }
     }
 

@@ -74,7 +74,7 @@ final class Chunk {
             pool.give(memory);
         } else if (left < 0) {
             throw new IllegalStateException(
-                    "buffer was released more often than it was retained: " + file + ":" + base);
+                    "log write buffer was released more often than it was retained: " + file + ":" + base);
         }
     }
 }

@@ -111,7 +111,8 @@ final class Flusher {
     }
 
     private StorageException failure(@Nullable Throwable cause) {
-        Throwable reason = cause == null ? new IllegalStateException("the flush failed for an unknown reason") : cause;
+        Throwable reason =
+                cause == null ? new IllegalStateException("the log flush failed for an unknown reason") : cause;
         if (reason instanceof StorageException known && known.kind() == StorageException.Kind.CLOSED) {
             return known;
         }
@@ -129,7 +130,7 @@ final class Flusher {
                     made = true;
                 } else if (activeFile != chunk.file) {
                     throw new IllegalStateException(
-                            "cannot start file " + chunk.file + " before file " + activeFile + " is sealed");
+                            "cannot create segment file " + chunk.file + " before file " + activeFile + " is sealed");
                 }
                 health.begin(writing);
                 target.write(chunk.view(piece.from(), piece.to()), chunk.base + piece.from());

@@ -225,7 +225,7 @@ public final class SegmentedShardLog implements ShardLog {
         health.check();
         int file = lastMoved.updateAndGet(last -> Math.max(last, above) + 1);
         if (file < FIRST_MOVED_FILE) {
-            throw new IllegalStateException("the log has run out of file numbers for moved extents");
+            throw new IllegalStateException("the log has run out of numbers for rewritten segment files");
         }
         return new MovedFile(directory, fileOps, files, deleter, file);
     }

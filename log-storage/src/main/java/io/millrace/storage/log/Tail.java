@@ -155,7 +155,7 @@ final class Tail {
             for (Chunk chunk : chunks) {
                 if (chunk.handed < chunk.filled) {
                     if (!chunk.retain()) {
-                        throw new IllegalStateException("a buffer was released before it was flushed");
+                        throw new IllegalStateException("a log write buffer was released before it was flushed");
                     }
                     pieces.add(new Piece(chunk, chunk.handed, chunk.filled, chunk.endsFile));
                     chunk.handed = chunk.filled;

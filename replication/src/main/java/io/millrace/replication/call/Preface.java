@@ -47,7 +47,7 @@ final class Preface extends ByteToMessageDecoder {
                 "Rejected the connection from {}: {}",
                 context.channel().remoteAddress(),
                 isOtherVersion
-                        ? "it uses version " + (preface & 0xFF)
+                        ? "the remote broker uses version " + (preface & 0xFF)
                                 + " of the inter-broker protocol, but this broker uses version "
                                 + (CallFrame.PREFACE & 0xFF)
                         : "this port is for inter-broker traffic only");

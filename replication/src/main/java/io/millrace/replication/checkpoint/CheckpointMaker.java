@@ -48,7 +48,7 @@ public record CheckpointMaker(int shard, String source, ShardLog log, PartitionI
      */
     public CheckpointManifest make(Path directory, long floor) {
         if (log.damaged()) {
-            throw corrupt("records are missing from its log");
+            throw corrupt("records are missing from the shard's log");
         }
         ReplicaPaths paths = new ReplicaPaths(directory);
         try {

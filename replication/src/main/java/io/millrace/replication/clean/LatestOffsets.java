@@ -60,7 +60,7 @@ final class LatestOffsets {
         try {
             sha.digest(digest, 0, digest.length);
         } catch (DigestException e) {
-            throw new IllegalStateException("the buffer is too small for a digest", e);
+            throw new IllegalStateException("the buffer is too small for the SHA-256 hash of a record key", e);
         }
     }
 

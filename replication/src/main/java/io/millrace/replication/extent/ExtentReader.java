@@ -219,10 +219,10 @@ public final class ExtentReader {
             return "the batch has base offset " + header.baseOffset() + ", expected " + place.offset();
         }
         if (header.lastOffset() > row.lastOffset() || end > row.length() || end < 0) {
-            return "the batch extends past the end of its extent";
+            return "the stored batch extends past the end position in the index";
         }
         if ((end == row.length()) != (header.lastOffset() == row.lastOffset())) {
-            return "the batches do not fill their extent";
+            return "the stored batches are shorter than the size in the index";
         }
         if (header.partitionLeaderEpoch() != leaderEpoch) {
             return "the batch has leader epoch " + header.partitionLeaderEpoch() + ", expected " + leaderEpoch;

@@ -60,7 +60,7 @@ final class PullTable {
         }
         if (!pull.id().equals(payload.id())) {
             payload.close();
-            failed(pull, "the response contains a different payload");
+            failed(pull, "the other broker returned a payload other than the requested one");
             throw new WireException("received payload " + payload.id() + " in response to a request for " + pull.id());
         }
         counters.pullsAnswered.increment();

@@ -30,8 +30,8 @@ public record NewBatch(
             boolean anyFirstSequence) {
         this(partition, BatchHeader.read(bytes, bytes.position()), bytes, expectedEnd, ids, anyFirstSequence);
         if (header.sizeInBytes() != bytes.remaining()) {
-            throw new IllegalArgumentException(
-                    "the batch has " + header.sizeInBytes() + " bytes, but its buffer has " + bytes.remaining());
+            throw new IllegalArgumentException("the batch has " + header.sizeInBytes()
+                    + " bytes according to its header, but its buffer has " + bytes.remaining());
         }
     }
 

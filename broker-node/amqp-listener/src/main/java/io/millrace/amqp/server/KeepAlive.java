@@ -70,13 +70,13 @@ final class KeepAlive {
             received();
         } else if (heartbeat.isSilent(nanos.getAsLong())) {
             disconnect(
-                    "it missed three heartbeats. Increase the heartbeat interval if the client blocks while it processes messages");
+                    "the client missed three heartbeats. Increase the heartbeat interval if the client blocks while it processes messages");
         }
     }
 
     private void tick() {
         if (heartbeat.isStalled(nanos.getAsLong())) {
-            disconnect("it has not read from its socket for at least an hour. Lower its prefetch count");
+            disconnect("the client has not read from its socket for at least an hour. Lower its prefetch count");
         }
         connection.checkVhost();
         connection.channels().forEach(ClientChannel::tick);

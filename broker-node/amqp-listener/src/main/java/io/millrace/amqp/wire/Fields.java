@@ -29,7 +29,7 @@ public final class Fields {
 
     static void require(ByteBuf in, long bytes) {
         if (bytes > in.readableBytes()) {
-            throw damaged("field length " + bytes + " exceeds the remaining " + in.readableBytes() + " bytes");
+            throw damaged("AMQP field length " + bytes + " exceeds the remaining " + in.readableBytes() + " bytes");
         }
     }
 

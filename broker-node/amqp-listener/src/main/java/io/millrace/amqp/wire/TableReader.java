@@ -53,7 +53,7 @@ final class TableReader {
 
     private static ByteBuf nested(ByteBuf in, int depth) {
         if (depth > MAX_DEPTH) {
-            throw Fields.damaged("tables and arrays are nested more than " + MAX_DEPTH + " levels deep");
+            throw Fields.damaged("AMQP field tables and arrays are nested more than " + MAX_DEPTH + " levels deep");
         }
         long length = Fields.longInt(in);
         Fields.require(in, length);
@@ -78,7 +78,7 @@ final class TableReader {
 
     private @Nullable Object value(ByteBuf in, int depth) {
         if (++values > maxValues) {
-            throw Fields.damaged("a table has more than " + maxValues + " values, including nested ones");
+            throw Fields.damaged("an AMQP field table has more than " + maxValues + " values, including nested ones");
         }
         char type = (char) Fields.octet(in);
         return switch (type) {
@@ -103,7 +103,7 @@ final class TableReader {
             case 'F' -> fields(nested(in, depth + 1), depth + 1);
             case 'A' -> array(nested(in, depth + 1), depth + 1);
             case 'V' -> null;
-            default -> throw Fields.damaged("a table contains a value of unknown type " + (int) type);
+            default -> throw Fields.damaged("an AMQP field table contains a value of unknown type " + (int) type);
         };
     }
 }

@@ -34,7 +34,7 @@ final class Outcomes {
             try {
                 return withoutLeader(ErrorDetail.parseFrom(detail));
             } catch (InvalidProtocolBufferException e) {
-                return lost(broker, "its error response is malformed", mayBeApplied);
+                return lost(broker, "the error response is malformed", mayBeApplied);
             }
         }
         return lost(broker, String.valueOf(status.getDescription()), mayBeApplied);

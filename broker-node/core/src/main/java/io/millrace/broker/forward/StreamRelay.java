@@ -79,7 +79,7 @@ public final class StreamRelay<Q, A> {
     }
 
     private ClientCallStreamObserver<Q> requests() {
-        return Objects.requireNonNull(requests, "the call has not started");
+        return Objects.requireNonNull(requests, "the forwarded gRPC call has not started");
     }
 
     /** Sends a request. Called by one thread at a time, as is {@link #halfClose}. */

@@ -195,7 +195,7 @@ public final class OpsServer implements AutoCloseable {
             json.writeEndArray();
             json.writeEndObject();
         } catch (IOException e) {
-            throw new IllegalStateException("writing to memory failed", e);
+            throw new IllegalStateException("failed to write to an in-memory buffer", e);
         }
         return text.toString();
     }

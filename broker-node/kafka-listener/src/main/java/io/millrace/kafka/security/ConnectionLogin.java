@@ -79,7 +79,7 @@ public final class ConnectionLogin {
             isWatched = true;
             logins.loggedIn(connection, () -> {
                 if (!logins.isValid(caller())) {
-                    close.accept("its credentials have expired or were revoked");
+                    close.accept("the client's credentials have expired or were revoked");
                 }
             });
         }

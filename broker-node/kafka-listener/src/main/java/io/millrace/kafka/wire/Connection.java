@@ -258,7 +258,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             if (!login.isOpen() || login.isRevoked()) {
                 refuse(
                         login.isOpen()
-                                ? "its credentials have expired or were revoked"
+                                ? "the client's credentials have expired or were revoked"
                                 : "the client has not authenticated, and security is enabled");
                 return null;
             }

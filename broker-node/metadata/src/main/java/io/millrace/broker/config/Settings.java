@@ -43,9 +43,7 @@ public final class Settings {
     public static final Setting<String> CONSOLE_HOSTS = Setting.text(
             "http.console-hosts",
             "",
-            "Comma-separated host names under which other machines and proxies can reach the console of a"
-                    + " broker without authentication; * allows any name. Anyone who can reach the HTTP port then has"
-                    + " full access. If empty, the console is available only on this machine.");
+            "Comma-separated list of host names that are allowed in console URLs when authentication is disabled; * allows any name. If set, anyone who can reach the HTTP port has full access. If empty, the console is available only on this machine.");
     public static final Setting<String> CLUSTER_ID = Setting.text(
             "cluster.id",
             "",
@@ -62,9 +60,7 @@ public final class Settings {
     public static final Setting<String> SEEDS = Setting.text(
             "cluster.seeds",
             "",
-            "Comma-separated addresses (host:port, with the port of cluster.port) of brokers in the cluster."
-                    + " A new cluster starts with 1, 3 or 5 brokers, which all use the same list and are all included"
-                    + " in it. A broker that joins later lists some running brokers. If empty, the broker is standalone.");
+            "Comma-separated list of seed brokers, as host:port. Use each broker's cluster.port. To create a cluster, list all 1, 3 or 5 initial brokers, and use the same list on each. To join an existing cluster, list some of its running brokers. If empty, the broker is standalone.");
     public static final Setting<String> CLUSTER_HOST = Setting.text(
             "cluster.host",
             "",
@@ -96,10 +92,7 @@ public final class Settings {
             10,
             10_000_000,
             "200000",
-            "Number of Raft log entries that each shard retains for new or lagging replicas. An entry uses a"
-                    + " few hundred bytes of memory, and the number is reduced if all shards together would use more"
-                    + " than an eighth of the heap. A replica that needs older entries copies the whole shard from the"
-                    + " leader.");
+            "Number of Raft log entries that each shard retains for new or lagging replicas. A replica that needs older entries copies the whole shard from the leader. Each entry uses a few hundred bytes of memory. Fewer entries are retained if the total would exceed an eighth of the heap.");
     public static final Setting<Long> RETAINED_BYTES = Setting.bytes(
             "cluster.retained-bytes",
             MIB,
@@ -113,15 +106,13 @@ public final class Settings {
             16 * GIB,
             "64MiB",
             "Maximum total rate, in bytes per second, at which this broker copies shards from other brokers."
-                    + " Data that the broker already has also counts towards the limit.");
+                    + " Data that a copy reuses from the local disk also counts towards the limit.");
     public static final Setting<Integer> SHARDS = Setting.number(
             "storage.shards",
             1,
             64,
             AUTO,
-            "Number of data shards of a new standalone broker, or per seed broker of a new cluster. A shard"
-                    + " is a Raft group that holds many partitions. auto is a quarter of the CPUs, at least 1 and at"
-                    + " most 2. The setting has no effect on an existing data directory.");
+            "Number of data shards to create for each initial broker. A shard is a Raft group that holds many partitions. auto means 2 on a machine with at least 8 CPUs, and otherwise 1. The setting has no effect on an existing data directory.");
     public static final Setting<Long> SEGMENT_BYTES =
             Setting.bytes("storage.segment-bytes", MIB, GIB, "256MiB", "Maximum size of a segment file.");
     public static final Setting<Long> DISK_RESERVE = Setting.bytes(
@@ -135,15 +126,13 @@ public final class Settings {
             64 * KIB,
             16 * GIB,
             "32MiB",
-            "Maximum total rate, in bytes per second, at which the broker copies live data out of fragmented"
-                    + " or mostly obsolete segment files so that they can be deleted.");
+            "Maximum total rate, in bytes per second, at which the broker rewrites fragmented or mostly obsolete segment files to reclaim disk space.");
     public static final Setting<Long> SCRUB_RATE = Setting.bytes(
             "storage.scrub-rate",
             0,
             16 * GIB,
             "8MiB",
-            "Total rate, in bytes per second, at which the broker scrubs its data: it reads all files to"
-                    + " detect corruption while other replicas can still repair it. 0 disables scrubbing.");
+            "Total read rate of the data scrubber, in bytes per second. The scrubber reads all files in the background to detect corruption early. 0 disables scrubbing.");
     public static final Setting<Duration> SCRUB_INTERVAL = Setting.duration(
             "storage.scrub-interval",
             Duration.ofSeconds(1),
@@ -171,8 +160,7 @@ public final class Settings {
             AUTO,
             "Maximum total size of the requests and responses that the broker holds in memory. At the limit,"
                     + " the broker applies backpressure to clients. The memory limits for incomplete requests, parsed"
-                    + " requests, queues and group members are derived from it. auto is a fifth of the heap, but at"
-                    + " most a third of (heap - 160MiB), and at least 16MiB.");
+                    + " requests, queues and group members are derived from it. auto means the smaller of heap / 5 and (heap - 160MiB) / 3, but at least 16MiB.");
     public static final Setting<Integer> MAX_CALLS = Setting.number(
             "limits.max-calls-per-connection",
             1,
@@ -217,9 +205,7 @@ public final class Settings {
             1,
             10_000_000,
             "100000",
-            "Maximum number of consumer groups in the cluster, divided equally among the data shards. At the"
-                    + " limit, Kafka groups without members and committed offsets are deleted, and otherwise creating"
-                    + " a group fails. A group with a long name counts as one group per 249 characters. Use the same value on"
+            "Maximum number of consumer groups in the cluster, divided equally among the data shards. At the limit, the broker deletes Kafka groups that have neither members nor committed offsets. If there are none, creating a group fails. A group with a long name counts as one group per 249 characters. Use the same value on"
                     + " all brokers.");
     public static final Setting<Duration> PRODUCER_EXPIRY = Setting.duration(
             "limits.producer-expiry",
@@ -234,15 +220,13 @@ public final class Settings {
             Duration.ofMillis(100),
             Duration.ofHours(1),
             "30s",
-            "How long a slow client may hold memory that other clients are waiting for before its connection"
-                    + " or stream is closed. For a client that stalls in the middle of a request, the limit is a tenth"
-                    + " of this time.");
+            "Timeout for slow clients that hold memory which other clients need. After the timeout, the broker closes the slow connection or stream. A tenth of the timeout applies to a client that stalls in the middle of a request.");
     public static final Setting<Integer> DEFAULT_PARTITIONS = Setting.number(
             "defaults.partitions",
             1,
             10_000,
             AUTO,
-            "Default number of partitions of a new topic. auto is 4, or 1 for topics created by Kafka clients.");
+            "Default number of partitions of a new topic. With auto, topics created by Kafka clients get 1 partition, and other topics get 4.");
     public static final Setting<DefaultPlacement> DEFAULT_PLACEMENT = Setting.choice(
             "defaults.placement",
             DefaultPlacement.class,
@@ -275,10 +259,7 @@ public final class Settings {
             -1,
             65_535,
             AUTO,
-            "Port for Kafka clients. 0 picks a free port, and -1 disables the listener. auto is 9092 on the"
-                    + " loopback address, but disables the listener if that port is in use, if listen.port is 0, if"
-                    + " the broker is secured or in a cluster, or until an upgrade from formats 2 is finalized. In a"
-                    + " cluster, set it on all brokers or on none.");
+            "Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also disables the listener if port 9092 is in use, if listen.port is 0, or if an upgrade from formats 2 is not finalized yet. In a cluster, set this port on all brokers or on none.");
     public static final Setting<String> KAFKA_HOST = Setting.text(
             "kafka.host",
             "",
@@ -332,13 +313,13 @@ public final class Settings {
             AUTO,
             "Maximum size of a Produce request, which may contain one batch per partition. The broker closes"
                     + " a connection that sends a larger request. A single batch of limits.max-batch-bytes is always"
-                    + " accepted. auto is 100MiB, but at most a third of (heap - 160MiB).");
+                    + " accepted. auto means the smaller of 100MiB and (heap - 160MiB) / 3.");
     public static final Setting<Integer> KAFKA_THREADS = Setting.number(
             "kafka.threads",
             1,
             1_000,
             AUTO,
-            "Number of network threads for Kafka connections. auto is a quarter of the CPUs, at least 1.");
+            "Number of network threads for Kafka connections. auto means one thread per 4 CPUs, but at least 1.");
     public static final Setting<Integer> KAFKA_GROUP_MAX_MEMBERS = Setting.number(
             "kafka.group-max-members", 1, 100_000, "1000", "Maximum number of members in a Kafka consumer group.");
     public static final Setting<Duration> KAFKA_GROUP_INITIAL_DELAY = Setting.duration(
@@ -427,9 +408,7 @@ public final class Settings {
             -1,
             65_535,
             AUTO,
-            "Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. auto"
-                    + " is 5672 on the loopback address, but disables the listener if that port is in use, if"
-                    + " listen.port is 0, or if the broker is secured.");
+            "Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured broker listens on port 5672 of the loopback address, unless that port is in use or listen.port is 0. A secured broker needs an explicit port.");
     public static final Setting<String> AMQP_HOST = Setting.text(
             "amqp.host",
             "",
@@ -446,16 +425,13 @@ public final class Settings {
             Duration.ZERO,
             Duration.ofHours(1),
             "60s",
-            "Heartbeat interval that the broker proposes to AMQP clients, rounded up to whole seconds. The"
-                    + " value that the client returns is used. 0s proposes no heartbeats.");
+            "Heartbeat interval that the broker proposes to AMQP clients, rounded up to whole seconds. The client chooses the final value. 0s proposes to disable heartbeats.");
     public static final Setting<Integer> AMQP_ACK_WINDOW = Setting.number(
             "amqp.ack-window",
             0,
             10_000,
             "1",
-            "Number of acks per AMQP consumer that may still be replicating without delaying the next"
-                    + " delivery. After a broker crash, at most the prefetch count plus this number of messages are"
-                    + " redelivered. A larger window speeds up consumers with a small prefetch count.");
+            "Maximum number of acks per AMQP consumer that the broker replicates in the background while it continues to deliver. A larger value speeds up consumers with a small prefetch count. After a broker crash, up to this many messages may be redelivered in addition to the prefetch count.");
     public static final Setting<Duration> AMQP_KEEP_DONE_TIME = Setting.duration(
             "amqp.keep-done-time",
             Duration.ofSeconds(1),

@@ -152,13 +152,14 @@ public final class Reconciler {
                 .map(seat -> "broker " + seat.broker() + " is catching up, at entry "
                         + Math.max(0, seen.applied(seat, id)) + " of " + shard.index())
                 .findFirst()
-                .orElse("its replica set is being changed");
+                .orElse("the shard's replica set is being changed");
     }
 
     /** @param step null: no step is possible */
     private record Next(@Nullable Step step, String state) {}
 
-    private static final Next NO_MAJORITY = new Next(null, "a majority of its replicas is unavailable or lagging");
+    private static final Next NO_MAJORITY =
+            new Next(null, "a majority of the shard's replicas is unavailable or lagging");
 
     private Next next(int id, Seen.Shard shard, Set<Seat> wanted, Set<Seat> missing, Set<Seat> surplus) {
         if (surplus.contains(shard.leader())) {

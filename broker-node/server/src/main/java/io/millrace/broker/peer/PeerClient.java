@@ -100,7 +100,7 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
                     ? new Forming.Answer.Silent(fault.message())
                     : new Forming.Answer.Refused(fault);
         } catch (IllegalArgumentException e) {
-            return new Forming.Answer.Silent("its response is malformed: " + e.getMessage());
+            return new Forming.Answer.Silent("the response is malformed: " + e.getMessage());
         } finally {
             channel.shutdownNow();
         }

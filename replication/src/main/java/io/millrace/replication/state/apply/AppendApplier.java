@@ -51,7 +51,7 @@ public final class AppendApplier {
                 .mapToLong(part -> part.length() + (long) part.factsLength())
                 .sum();
         if (bytes != payload.length()) {
-            throw violation("the batches have " + bytes + " bytes, but the payload is " + payload);
+            throw violation("the entry's batches have " + bytes + " bytes, but the payload is " + payload);
         }
         List<AppendedPart> results = new ArrayList<>(parts.size());
         int position = 0;

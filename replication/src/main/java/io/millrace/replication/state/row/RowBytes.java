@@ -22,7 +22,7 @@ public final class RowBytes {
     /** Returns the bytes of a complete value. */
     static byte[] bytes(ByteBuffer out) {
         if (out.hasRemaining() || out.arrayOffset() != 0) {
-            throw new IllegalStateException(out.remaining() + " bytes of a row are missing");
+            throw new IllegalStateException(out.remaining() + " bytes are missing from an index row");
         }
         return out.array();
     }
@@ -89,6 +89,7 @@ public final class RowBytes {
                 return after;
             }
         }
-        throw new IllegalArgumentException("a prefix of only 0xff bytes has no upper bound");
+        throw new IllegalArgumentException(
+                "cannot compute the end of an index key range: the prefix contains only 0xff bytes");
     }
 }

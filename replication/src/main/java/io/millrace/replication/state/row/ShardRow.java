@@ -31,7 +31,7 @@ public final class ShardRow {
         int handle =
                 value == null ? 1 : RowBytes.open("partition counter", value, 4).getInt();
         if (handle == 0) {
-            throw new IllegalStateException("the shard has run out of partition handles");
+            throw new IllegalStateException("the shard has run out of internal partition numbers");
         }
         rows.put(
                 Family.META,

@@ -55,7 +55,7 @@ public final class CallReset {
     public static CallReset of(Context context) {
         CallReset reset = KEY.get(context);
         if (reset == null) {
-            throw new IllegalStateException("Not called from a gRPC call handler");
+            throw new IllegalStateException("This method must be called from a gRPC call handler");
         }
         return reset;
     }

@@ -52,7 +52,7 @@ public final class WireBytes {
 
         @Override
         public void write(byte value) {
-            throw new AssertionError("Unexpected single-byte write from a ByteString");
+            throw new AssertionError("Single-byte writes are not supported when copying a ByteString");
         }
 
         @Override

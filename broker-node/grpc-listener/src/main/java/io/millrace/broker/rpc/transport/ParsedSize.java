@@ -108,7 +108,7 @@ public final class ParsedSize {
             int wireType = WireFormat.getTagWireType(tag);
             if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {
                 throw new InvalidProtocolBufferException(
-                        "it contains a protobuf group field, which the API does not use");
+                        "the message contains a protobuf group field, which the API does not use");
             }
             FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             boolean isDelimited = wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;

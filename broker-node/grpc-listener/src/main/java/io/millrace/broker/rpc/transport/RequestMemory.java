@@ -26,7 +26,7 @@ public final class RequestMemory {
 
     /** Returns that of the call whose handler runs on this thread. */
     public static RequestMemory ofCurrentCall() {
-        return Objects.requireNonNull(KEY.get(), "Not called from a gRPC call handler");
+        return Objects.requireNonNull(KEY.get(), "This method must be called from a gRPC call handler");
     }
 
     void set(Grant next) {
@@ -41,7 +41,7 @@ public final class RequestMemory {
 
     /** Takes the grant of the current request, for work that ends without the client's help. The caller closes it. */
     public Grant take() {
-        Grant taken = Objects.requireNonNull(grant, "No request is in progress");
+        Grant taken = Objects.requireNonNull(grant, "Cannot take the request's memory: no gRPC request is in progress");
         grant = null;
         return taken;
     }

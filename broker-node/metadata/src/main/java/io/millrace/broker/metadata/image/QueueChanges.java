@@ -77,7 +77,7 @@ public final class QueueChanges {
             return refused(
                     ErrorCode.INVALID_REQUEST,
                     known.name(),
-                    "Cannot delete the topic with the queue: it has other queues, or more than one partition.");
+                    "Cannot delete the queue together with its topic, because the topic has other queues or more than one partition.");
         }
         return Outcome.changed(ExchangeChanges.withoutQueue(
                 image.withTopic(topic.dropped()), topic.namespace().qualify(known.name())));

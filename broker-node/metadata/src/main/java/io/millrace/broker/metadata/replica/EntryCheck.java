@@ -30,10 +30,10 @@ final class EntryCheck {
             return "format " + entry.getFormat() + " is unknown";
         }
         if (entry.getCommandCase() == MetadataEntry.CommandCase.COMMAND_NOT_SET) {
-            return "it has no command that this broker supports";
+            return "the entry has no command that this broker supports";
         }
         if (entry.getCommandCase() == MetadataEntry.CommandCase.LIST && !isList(entry.getList())) {
-            return "its command list is empty or malformed";
+            return "the entry's command list is empty or malformed";
         }
         String unknown = parsed.unknown();
         return unknown == null ? null : unknown + " has an unknown field";
@@ -49,7 +49,7 @@ final class EntryCheck {
     /** Returns why the leader does not propose an entry that could be applied; null: it proposes the entry. */
     static @Nullable String excess(MetadataEntry entry) {
         if (entry.getSerializedSize() > MAX_BYTES) {
-            return "its size of " + entry.getSerializedSize() + " bytes exceeds the maximum of " + MAX_BYTES;
+            return "the entry's size of " + entry.getSerializedSize() + " bytes exceeds the maximum of " + MAX_BYTES;
         }
         int partitions = entry.getCreateTopic().getPartitions();
         if (partitions > MAX_PARTITIONS) {

@@ -49,7 +49,7 @@ final class EntryDecision {
         try {
             parsed = UnknownFields.parse(MetadataEntry.parser(), body);
         } catch (InvalidProtocolBufferException e) {
-            return new Decided(List.of(new Outcome.Refused(invalid("it cannot be parsed"))), image, 0);
+            return new Decided(List.of(new Outcome.Refused(invalid("the entry cannot be parsed"))), image, 0);
         }
         MetadataEntry entry = parsed.message();
         String misunderstood = EntryCheck.misunderstood(parsed);
@@ -246,7 +246,7 @@ final class EntryDecision {
                         IdBytes.id(entry.getDropQueue().getTopicId()),
                         IdBytes.id(entry.getDropQueue().getQueueId()));
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
-            case COMMAND_NOT_SET -> throw new IllegalArgumentException("it has no command");
+            case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };
     }
 
