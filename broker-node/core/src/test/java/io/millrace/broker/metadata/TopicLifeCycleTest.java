@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.MethodDescriptor;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
@@ -32,6 +35,8 @@ import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueDeclares;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
@@ -71,6 +76,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -110,6 +116,7 @@ final class TopicLifeCycleTest {
         private final ExecutorService calls = Executors.newSingleThreadExecutor();
         private final ExecutorService steps = Executors.newSingleThreadExecutor();
         private final SharedChanges changes;
+        private final MetadataReplica replica;
         private final MetadataShard metadata;
         private final Topics topics;
 
@@ -118,11 +125,8 @@ final class TopicLifeCycleTest {
                     Math.max(metadataIndex.applied().term(), dataIndex.applied().term()) + 1;
             view.offer(machine.image());
             metadataLogged = LocalReplicatedLog.open(metadataLog, machine, term, metadataHook);
-            metadata = MetadataShard.alone(
-                    view,
-                    new MetadataReplica(metadataLogged, machine, metadataIndex, Time.system(), Duration.ofSeconds(5)),
-                    Duration.ofSeconds(5),
-                    System::nanoTime);
+            replica = new MetadataReplica(metadataLogged, machine, metadataIndex, Time.system(), Duration.ofSeconds(5));
+            metadata = MetadataShard.alone(view, replica, Duration.ofSeconds(5), System::nanoTime);
             dataLogged = LocalReplicatedLog.open(dataLog, shard.machine(), term, dataHook);
             shard.start(dataLogged);
             Partitions partitions = new Partitions(
@@ -165,6 +169,42 @@ final class TopicLifeCycleTest {
             leaderReconciles = reconciles;
             localShards.changed();
             drain(thread);
+        }
+
+        /** Returns topics whose first change has an unknown outcome, and is retried only after the reconciler is done. */
+        private Topics losingAResponse() {
+            LeaderTable leaders = new LeaderTable();
+            leaders.announced(ShardEntry.METADATA_SHARD, 1, 1);
+            PeerTransport noPeers = new PeerTransport() {
+                @Override
+                public <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+                    throw new AssertionError("this broker leads");
+                }
+            };
+            AtomicBoolean isFirst = new AtomicBoolean(true);
+            MetadataShard losing = MetadataShard.inCluster(
+                    view,
+                    entry -> {
+                        var change = replica.change(entry);
+                        if (isFirst.getAndSet(false)) {
+                            complete();
+                            throw Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "shard/0", "The response was lost.")
+                                    .asException();
+                        }
+                        return change;
+                    },
+                    LeaderClient.inCluster(1, leaders, noPeers, System::nanoTime),
+                    Duration.ofNanos(LONG_NANOS),
+                    System::nanoTime);
+            return new Topics(
+                    losing,
+                    topics.partitions(),
+                    topics.commands(),
+                    topics.reconciler(),
+                    topics.limits(),
+                    topics.configs(),
+                    topics.random(),
+                    System::nanoTime);
         }
 
         private NewTopic wanted(String name) {
@@ -464,6 +504,48 @@ final class TopicLifeCycleTest {
             assertThat(life.delete()).isTrue();
             assertThat(life.shard.partitions()).isEmpty();
             assertThat(life.metadata.image().topics().all()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2", "3"})
+    void aRetriedIntentSucceedsAlthoughTheReconcilerHasCompletedIt(int formats) {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.metadata.brokers().raiseFormats(formats);
+            long deadline = System.nanoTime() + LONG_NANOS;
+            life.losingAResponse().create(Caller.BROKER, requests(1, 2).get(0), false, deadline);
+            life.losingAResponse().addPartitions(Caller.BROKER, "t0", 7, false, deadline);
+            assertThat(life.shard.partitions()).hasSize(7);
+            assertThatExceptionOfType(FaultException.class)
+                    .isThrownBy(() -> life.topics.addPartitions(Caller.BROKER, "t0", 7, false, deadline))
+                    .withMessageContaining("partitions can only be added");
+
+            life.losingAResponse().delete(Caller.BROKER, "t0", deadline);
+            assertThat(life.shard.partitions()).isEmpty();
+            assertThat(life.metadata.image().topics().all()).isEmpty();
+        }
+    }
+
+    /** The response to a confirmation is the only proof that the other brokers show the topic. */
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void aRequestRepeatsTheConfirmationOfAnotherBroker(boolean isConfirmedBeforeItWaits) {
+        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
+            life.setLeaderReconciles(false);
+            Runnable resumeSteps = pause(life.steps);
+            Runnable resume = isConfirmedBeforeItWaits ? pause(life.thread) : () -> {};
+            CompletableFuture<Topic> request = CompletableFuture.supplyAsync(
+                    () -> life.topics.create(
+                            Caller.BROKER, requests(1, 2).get(0), false, System.nanoTime() + LONG_NANOS),
+                    life.calls);
+            await().until(() -> life.metadata.image().topics().size() == 1);
+            life.metadata.topics().ready(List.of(life.topic("t0"))).forEach(ItemResult::get);
+            int before = life.metadataLogged.entries().size();
+            resume.run();
+            resumeSteps.run();
+
+            assertThat(request.join().state()).isEqualTo(Topic.State.LIVE);
+            assertThat(life.metadataLogged.entries()).hasSize(before + 1);
         }
     }
 

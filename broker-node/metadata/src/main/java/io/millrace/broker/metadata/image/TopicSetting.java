@@ -94,7 +94,7 @@ public enum TopicSetting {
     /** The value of a retention setting that has no limit. */
     public static final String UNLIMITED = "-1";
 
-    private static final Pattern NUMBER = Pattern.compile("-?\\d+");
+    private static final Pattern NUMBER = Pattern.compile("[-+]?\\d+");
 
     private final String key;
     private final @Nullable String kafkaName;
@@ -218,7 +218,7 @@ public enum TopicSetting {
         if (form instanceof Choice choice) {
             return choice.values().contains(choice.canonical().apply(value));
         }
-        Long number = Longs.tryParse(value);
+        Long number = Longs.tryParse(value.startsWith("+") ? value.substring(1) : value);
         return value.equals(((Quantity) form).special())
                 || (number != null && min() <= number && number <= max(batchLimitBytes));
     }

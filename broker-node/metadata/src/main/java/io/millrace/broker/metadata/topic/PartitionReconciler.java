@@ -46,6 +46,9 @@ import org.slf4j.LoggerFactory;
  * broker finishes first. The confirmation fails for a topic that was deleted meanwhile, and the broker then deletes the
  * partitions that it may have created too late.
  *
+ * <p>A request returns only after this broker has sent a confirmation, if need be a repeated one. The metadata's leader
+ * responds to it when all brokers show the result, so the client can use any broker next.
+ *
  * <p>Each shard has one batch of topics in progress, so topics share log entries, and an unavailable shard delays only
  * its own topics. The state is owned by the coordinator's thread; the {@code await} methods are for any other thread.
  */
@@ -112,7 +115,7 @@ public final class PartitionReconciler implements Coordinator {
         new CoordinatorRuntime("pending topics", thread, shards, this).start();
     }
 
-    /** Blocks until this broker's metadata shows that the topics are no longer pending. Returns them as given. */
+    /** Blocks until the pending changes of the topics are confirmed. Returns them as given. */
     List<ItemResult<Topic>> await(List<Topic> topics, long deadlineNanos) {
         return await(topics, false, deadlineNanos);
     }
@@ -130,7 +133,7 @@ public final class PartitionReconciler implements Coordinator {
         topics.forEach(topic -> requests.put(topic.id(), new CompletableFuture<>()));
         thread.run(() -> {
             followMetadata();
-            requests.forEach((id, request) -> addRequest(id, request, startsHere));
+            topics.forEach(topic -> addRequest(topic, Objects.requireNonNull(requests.get(topic.id())), startsHere));
             thread.after(TAKEOVER_NANOS, () -> {
                 requests.keySet().forEach(id -> startTask(tasks.get(id)));
                 refresh();
@@ -147,17 +150,21 @@ public final class PartitionReconciler implements Coordinator {
         });
     }
 
-    private void addRequest(UUID id, CompletableFuture<Boolean> request, boolean startsHere) {
-        Topic topic = seen.get(id);
-        if (startsHere && topic != null) {
-            startTask(tasks.computeIfAbsent(id, any -> new Task(topic)));
+    private void addRequest(Topic topic, CompletableFuture<Boolean> request, boolean startsHere) {
+        boolean isConfirmed = !tasks.containsKey(topic.id());
+        Task task = tasks.computeIfAbsent(topic.id(), any -> new Task(latest(topic)));
+        task.requests.add(request);
+        if (startsHere) {
+            startTask(task);
+        } else if (isConfirmed) {
+            enqueue(task, ShardEntry.METADATA_SHARD);
         }
-        Task task = tasks.get(id);
-        if (task == null) {
-            request.complete(true);
-        } else {
-            task.requests.add(request);
-        }
+    }
+
+    /** Returns the topic as the metadata shows it; as DELETING if it no longer exists. */
+    private Topic latest(Topic topic) {
+        Topic now = seen.get(topic.id());
+        return now == null ? topic.withState(Topic.State.DELETING) : now;
     }
 
     @Override
@@ -189,13 +196,16 @@ public final class PartitionReconciler implements Coordinator {
             Topic topic = seen.get(id);
             Task task = tasks.get(id);
             if (task != null && task.isStarted()) {
-                update(task, topic == null ? task.topic.withState(Topic.State.DELETING) : topic);
+                update(task, latest(task.topic));
             } else if (topic != null && topic.isPending()) {
                 Task standby = tasks.computeIfAbsent(id, any -> new Task(topic));
                 standby.topic = topic;
                 startIfLeader(standby);
-            } else if (task != null) {
-                finish(task);
+            } else if (task != null && !task.requests.isEmpty()) {
+                task.topic = latest(task.topic);
+                enqueue(task, ShardEntry.METADATA_SHARD);
+            } else {
+                tasks.remove(id);
             }
         }
     }
@@ -249,15 +259,11 @@ public final class PartitionReconciler implements Coordinator {
     private void stepDone(Task task, int shard) {
         task.remaining.remove(shard);
         if (shard == ShardEntry.METADATA_SHARD) {
-            finish(task);
+            tasks.remove(task.topic.id());
+            task.requests.forEach(request -> request.complete(true));
         } else if (task.remaining.isEmpty()) {
             enqueue(task, ShardEntry.METADATA_SHARD);
         }
-    }
-
-    private void finish(Task task) {
-        tasks.remove(task.topic.id());
-        task.requests.forEach(request -> request.complete(true));
     }
 
     /** The tasks that wait for their step in one shard. */

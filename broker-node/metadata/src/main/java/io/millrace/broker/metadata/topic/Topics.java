@@ -41,6 +41,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -310,8 +311,30 @@ public record Topics(
                 deadlineNanos,
                 some -> then(
                         ItemResult.together(
-                                metadata.topics().delete(some), begun -> reconciler.await(begun, deadlineNanos)),
+                                commitIntents(
+                                        some, metadata.topics()::delete, ErrorCode.UNKNOWN_TOPIC, this::isDeleted),
+                                begun -> reconciler.await(begun, deadlineNanos)),
                         topic -> logged("Deleted", topic)));
+    }
+
+    private boolean isDeleted(Topic topic) {
+        Topic now = metadata.image().topic(topic.id());
+        return now == null || now.state() == Topic.State.DELETING;
+    }
+
+    /**
+     * Commits the intents of a request. An intent is sent again after an unknown outcome, and is refused if the reconciler
+     * has completed it meanwhile. So that refusal is ignored for a change that the metadata shows.
+     */
+    private static <A> List<ItemResult<A>> commitIntents(
+            List<A> items, Function<List<A>, List<ItemResult<A>>> write, ErrorCode refusal, Predicate<A> isApplied) {
+        return Streams.zip(items.stream(), write.apply(items).stream(), (item, result) -> {
+                    Fault fault = result.fault();
+                    return fault != null && fault.code() == refusal && isApplied.test(item)
+                            ? ItemResult.of(item)
+                            : result;
+                })
+                .toList();
     }
 
     /**
@@ -458,9 +481,22 @@ public record Topics(
                 deadlineNanos,
                 some -> then(
                         ItemResult.together(
-                                then(metadata.topics().addPartitions(some), one -> current(one.topic())),
+                                then(
+                                        commitIntents(
+                                                some,
+                                                metadata.topics()::addPartitions,
+                                                ErrorCode.INVALID_REQUEST,
+                                                this::hasGrown),
+                                        one -> current(one.topic())),
                                 begun -> reconciler.awaitAddedPartitions(begun, deadlineNanos)),
                         topic -> logged("Added partitions to", live(topic))));
+    }
+
+    private boolean hasGrown(Growth growth) {
+        Topic now = metadata.image().topic(growth.topic().id());
+        return growth.topic().partitions().size() < growth.count()
+                && now != null
+                && now.partitions().size() == growth.count();
     }
 
     /** Checks the caller's right to a change. */

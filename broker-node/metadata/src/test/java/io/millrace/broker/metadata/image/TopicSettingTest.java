@@ -23,6 +23,7 @@ class TopicSettingTest {
         "retention.millis,        7d,       604800000",
         "retention.millis,        1h30m,    5400000",
         "retention.millis,        5000,     5000",
+        "retention.millis,        +5000,    +5000",
         "retention.millis,        -1,       -1",
         "retention.bytes,         10 GiB,   10737418240",
         "max.batch.bytes,         1MB,      1000000",
@@ -38,7 +39,7 @@ class TopicSettingTest {
             delimiter = '|',
             quoteCharacter = '"',
             value = {
-                "retention.bytes  | 10M  | retention.bytes: '10M' is ambiguous: write MiB | or 1024 to 1125899906842624 bytes",
+                "retention.bytes  | 10M  | retention.bytes: '10M' is ambiguous: use MiB | or 1024 to 1125899906842624 bytes",
                 "retention.millis | 5    | retention.millis: '5' is invalid | -1 (unlimited)",
                 "retention.millis | soon | retention.millis: 'soon' | milliseconds",
                 "retention.millis | 99999999999999999999 | is invalid | milliseconds",
