@@ -329,6 +329,10 @@
                   <shadedPattern>io.millrace.testkit.shaded.internal</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.millrace.common</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.common</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.millrace.error</pattern>
                   <shadedPattern>io.millrace.testkit.shaded.error</shadedPattern>
                 </relocation>

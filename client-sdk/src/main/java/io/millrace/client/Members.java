@@ -5,6 +5,7 @@ import io.millrace.client.consume.PartitionId;
 import io.millrace.client.member.GroupMember;
 import io.millrace.client.member.InProgress;
 import io.millrace.client.member.MemberSettings;
+import io.millrace.common.Threads;
 import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.List;
@@ -75,11 +76,7 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
                 positions,
                 handling,
                 member,
-                Executors.newSingleThreadExecutor(task -> {
-                    Thread thread = new Thread(task, name + "-calls");
-                    thread.setDaemon(true);
-                    return thread;
-                }),
+                Executors.newSingleThreadExecutor(Threads.named(name + "-calls")),
                 orders,
                 mayLose,
                 commitInterval.toNanos(),

@@ -7,6 +7,7 @@ import io.millrace.client.cluster.Routing;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.ConnectionSettings;
 import io.millrace.client.transport.Connections;
+import io.millrace.common.Threads;
 import io.millrace.time.Time;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -106,13 +107,7 @@ public final class MillraceClient implements AutoCloseable {
     /** Uses two threads: one may wait long for a response while the other still refreshes the metadata. */
     private static ScheduledThreadPoolExecutor background(String name) {
         ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
-                2,
-                task -> {
-                    Thread thread = new Thread(task, name + "-background");
-                    thread.setDaemon(true);
-                    return thread;
-                },
-                new ThreadPoolExecutor.DiscardPolicy());
+                2, Threads.named(name + "-background"), new ThreadPoolExecutor.DiscardPolicy());
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         return executor;
     }

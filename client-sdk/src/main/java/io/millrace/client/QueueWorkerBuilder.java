@@ -2,11 +2,11 @@ package io.millrace.client;
 
 import io.millrace.client.queue.JobLoop;
 import io.millrace.client.queue.JobSettings;
+import io.millrace.common.Threads;
 import io.millrace.error.FaultException;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Configures a queue worker; {@link #handle} starts it. Not thread safe. */
 public final class QueueWorkerBuilder {
@@ -63,12 +63,7 @@ public final class QueueWorkerBuilder {
             throw Failures.of(e);
         }
         String name = client.nextSubscription();
-        AtomicInteger threads = new AtomicInteger();
-        ExecutorService handlers = Executors.newFixedThreadPool(concurrency, task -> {
-            Thread thread = new Thread(task, name + "-worker-" + threads.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService handlers = Executors.newFixedThreadPool(concurrency, Threads.numbered(name + "-worker"));
         JobLoop loop = new JobLoop(
                 client.cluster(),
                 new JobSettings(

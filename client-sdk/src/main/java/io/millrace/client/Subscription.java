@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.common.Threads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -49,8 +50,7 @@ public final class Subscription implements AutoCloseable {
         this.drainTimeout = drainTimeout;
         this.workers = workers;
         this.afterwards = afterwards;
-        this.reader = new Thread(this::run, name);
-        reader.setDaemon(true);
+        this.reader = Threads.daemon(name, this::run);
     }
 
     void start() {

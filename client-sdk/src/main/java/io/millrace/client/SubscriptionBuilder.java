@@ -2,6 +2,7 @@ package io.millrace.client;
 
 import io.millrace.client.cluster.Backoff;
 import io.millrace.client.lanes.Retries;
+import io.millrace.common.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -299,7 +300,7 @@ public final class SubscriptionBuilder {
         }
         List<Thread> threads = new ArrayList<>();
         for (Runnable each : work.apply(queue, new Settling(queue, policy))) {
-            threads.add(daemon(each, name + "-worker-" + (threads.size() + 1)));
+            threads.add(Threads.daemon(name + "-worker-" + (threads.size() + 1), each));
         }
         RecordFeeder intake = new RecordFeeder(reader, queue, maxParked);
         String ofGroup = group;
@@ -322,11 +323,5 @@ public final class SubscriptionBuilder {
                         consumer.outOfRange() != ConsumerConfig.OutOfRange.FAIL,
                         commitInterval,
                         name);
-    }
-
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 }

@@ -11,6 +11,7 @@ import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.common.Threads;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
@@ -33,10 +34,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,7 +75,8 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         BrokerConfig.Limits limits = config.limits();
         KafkaTraffic traffic = new KafkaTraffic(around.nanos());
         traffic.publish(around.metrics());
-        ExecutorService workers = Executors.newFixedThreadPool(kafka.threads(), threads("kafka-workers"));
+        ExecutorService workers =
+                Executors.newFixedThreadPool(kafka.threads(), Threads.numbered("broker-kafka-workers"));
         ExecutorService bulkCalls = blockingPool("kafka-bulk-calls", BULK_CALLS);
         KafkaCore kafkaCore = new KafkaCore(
                 core,
@@ -94,7 +94,8 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                 config,
                 traffic,
                 new ApiTimes(around.metrics(), around.nanos()));
-        ScheduledThreadPoolExecutor groupThread = new ScheduledThreadPoolExecutor(1, threads("kafka-groups"));
+        ScheduledThreadPoolExecutor groupThread =
+                new ScheduledThreadPoolExecutor(1, Threads.numbered("broker-kafka-groups"));
         groupThread.setRemoveOnCancelPolicy(true);
         groupThread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         ExecutorService groupCalls = blockingPool("kafka-group-calls", GROUP_CALLS);
@@ -148,7 +149,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
             LOG.info("Kafka clients connect to {}:{}", listener.host(), listener.port());
             listeners.add(listener);
             if (one.listener().equals(LISTENER) && !config.tls().security().isLoginRequired()) {
-                threads("kafka-warm-up")
+                Threads.numbered("broker-kafka-warm-up")
                         .newThread(new WarmUp(apis, new InetSocketAddress(host(config), server.port())))
                         .start();
             }
@@ -231,17 +232,13 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
 
     private static ExecutorService blockingPool(String name, int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads, threads, 60, TimeUnit.SECONDS, new LinkedBlockingQueue<>(QUEUED_CALLS), threads(name));
+                threads,
+                threads,
+                60,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(QUEUED_CALLS),
+                Threads.numbered("broker-" + name));
         pool.allowCoreThreadTimeOut(true);
         return pool;
-    }
-
-    private static ThreadFactory threads(String name) {
-        AtomicInteger count = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, "broker-" + name + "-" + count.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        };
     }
 }

@@ -5,7 +5,6 @@ import io.millrace.broker.command.RunningBroker;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.host.OpenShards;
-import io.millrace.broker.lifecycle.NamedThreads;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.start.BackgroundWork;
@@ -15,6 +14,7 @@ import io.millrace.broker.start.Host;
 import io.millrace.broker.start.Listeners;
 import io.millrace.broker.start.OpenWarning;
 import io.millrace.broker.start.StorageMaintenance;
+import io.millrace.common.Threads;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
@@ -90,7 +90,7 @@ public final class Broker implements RunningBroker {
 
     private void stopRefused(Fault fault) {
         LOG.error("Stopping because the cluster rejected this broker: {}", fault.message());
-        new NamedThreads("refused").newThread(this::close).start();
+        Threads.numbered("broker-refused").newThread(this::close).start();
     }
 
     /** Returns the shards, for tests. */

@@ -5,6 +5,7 @@ import io.millrace.client.MillraceException;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerConfig;
 import io.millrace.client.ProducerRecord;
+import io.millrace.common.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,8 +49,7 @@ public final class ProducerLoad implements AutoCloseable {
 
     public void start() {
         for (int i = 1; i <= shape.producers(); i++) {
-            Thread thread = new Thread(this::run, "bench-producer-" + i);
-            thread.setDaemon(true);
+            Thread thread = Threads.daemon("bench-producer-" + i, this::run);
             threads.add(thread);
             thread.start();
         }

@@ -5,6 +5,7 @@ import io.millrace.client.ConsumerRecord;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.TopicPartition;
+import io.millrace.common.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,8 +60,7 @@ public final class ReaderLoad implements AutoCloseable {
 
     public void start() {
         for (int i = 1; i <= readers; i++) {
-            Thread thread = new Thread(this::run, "bench-reader-" + i);
-            thread.setDaemon(true);
+            Thread thread = Threads.daemon("bench-reader-" + i, this::run);
             threads.add(thread);
             thread.start();
         }

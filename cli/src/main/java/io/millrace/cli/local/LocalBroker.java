@@ -1,6 +1,7 @@
 package io.millrace.cli.local;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.common.Threads;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -107,8 +108,7 @@ final class LocalBroker {
             started = builder.start();
             process = started;
         }
-        Thread pump = new Thread(() -> pump(started), "broker-" + id + "-output");
-        pump.setDaemon(true);
+        Thread pump = Threads.daemon("broker-" + id + "-output", () -> pump(started));
         pump.start();
     }
 

@@ -6,6 +6,7 @@ import io.millrace.client.Header;
 import io.millrace.client.PoisonException;
 import io.millrace.client.QueueHandler;
 import io.millrace.client.QueueMessage;
+import io.millrace.common.Threads;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -53,8 +54,8 @@ final class JobProcess implements QueueHandler {
         try {
             // Use a separate thread: a command that prints while it reads may fill the output pipe before it has read
             // all input.
-            Thread input = new Thread(() -> feed(process, value == null ? new byte[0] : value), "millrace-job-input");
-            input.setDaemon(true);
+            Thread input =
+                    Threads.daemon("millrace-job-input", () -> feed(process, value == null ? new byte[0] : value));
             input.start();
             JobOutput output = new JobOutput(out);
             output.pass(process);

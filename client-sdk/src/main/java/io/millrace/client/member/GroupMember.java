@@ -5,6 +5,7 @@ import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.consume.PartitionId;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.TalkStream;
+import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -102,11 +103,7 @@ public final class GroupMember {
         this.id = newId(random);
         this.coordinator = cluster.anyBroker();
         this.standing = new Standing(id, List.of(), null);
-        this.thread = time.timers(1, task -> {
-            Thread made = new Thread(task, name);
-            made.setDaemon(true);
-            return made;
-        });
+        this.thread = time.timers(1, Threads.named(name));
     }
 
     private static ByteString newId(RandomGenerator random) {

@@ -8,6 +8,7 @@ import io.millrace.client.queue.QueueBrokers.Direct;
 import io.millrace.client.queue.QueueBrokers.Target;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.TalkStream;
+import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
@@ -116,11 +117,7 @@ public final class JobLoop {
         byte[] id = new byte[16];
         random.nextBytes(id);
         this.session = ByteString.copyFrom(id);
-        this.thread = time.timers(1, task -> {
-            Thread made = new Thread(task, name);
-            made.setDaemon(true);
-            return made;
-        });
+        this.thread = time.timers(1, Threads.named(name));
     }
 
     public void start() {

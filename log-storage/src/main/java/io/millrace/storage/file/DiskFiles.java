@@ -155,9 +155,7 @@ public final class DiskFiles implements FileOps {
 
     @Override
     public void forceDirectory(Path directory) throws IOException {
-        try (FileChannel channel = channel(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        Directories.force(directory);
     }
 
     @Override

@@ -1,8 +1,10 @@
 package io.millrace.storage.index;
 
 import io.millrace.storage.AppliedMark;
+import io.millrace.storage.Checksums;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
+import io.millrace.storage.file.Directories;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -11,7 +13,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.zip.CRC32C;
 
 /**
  * The file FLUSHED next to RocksDB's own files: the mark of the last completed flush. RocksDB treats a manifest that
@@ -30,7 +31,7 @@ final class FlushedMark {
         byte[] bytes = MetaRows.mark(mark);
         ByteBuffer content = ByteBuffer.allocate(bytes.length + Integer.BYTES)
                 .put(bytes)
-                .putInt(crc(bytes))
+                .putInt(Checksums.crc32c(bytes))
                 .flip();
         Path fresh = directory.resolve(NAME + ".new");
         try (FileChannel channel = FileChannel.open(
@@ -41,7 +42,7 @@ final class FlushedMark {
             channel.force(true);
         }
         Files.move(fresh, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
-        IndexDirectory.force(directory);
+        Directories.force(directory);
     }
 
     /** Throws CORRUPT if an index with the mark {@code applied} has lost flushed rows. */
@@ -61,7 +62,7 @@ final class FlushedMark {
             if (content.length > Integer.BYTES) {
                 byte[] bytes = new byte[content.length - Integer.BYTES];
                 ByteBuffer in = ByteBuffer.wrap(content).get(bytes);
-                if (in.getInt() == crc(bytes)) {
+                if (in.getInt() == Checksums.crc32c(bytes)) {
                     return MetaRows.mark(bytes);
                 }
             }
@@ -71,11 +72,5 @@ final class FlushedMark {
         } catch (IOException e) {
             throw StorageException.of("Cannot read the file " + NAME + " of " + directory, e);
         }
-    }
-
-    private static int crc(byte[] bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes);
-        return (int) crc.getValue();
     }
 }

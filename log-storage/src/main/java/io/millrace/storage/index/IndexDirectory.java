@@ -2,13 +2,11 @@ package io.millrace.storage.index;
 
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
+import io.millrace.storage.file.Directories;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -34,10 +32,10 @@ final class IndexDirectory {
             }
             Files.createDirectories(parent);
             Path fresh = place.resolveSibling(place.getFileName() + ".new");
-            deleteAll(fresh);
+            Directories.delete(fresh);
             create.accept(fresh);
             Files.move(fresh, place, StandardCopyOption.ATOMIC_MOVE);
-            force(parent);
+            Directories.force(parent);
         } catch (IOException e) {
             throw StorageException.of("Cannot create the index " + place, e);
         }
@@ -56,23 +54,6 @@ final class IndexDirectory {
         }
         try (Stream<Path> files = Files.list(directory)) {
             return files.findAny().isPresent();
-        }
-    }
-
-    private static void deleteAll(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
-    }
-
-    static void force(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 }

@@ -2,9 +2,9 @@ package io.millrace.storage.log;
 
 import static io.millrace.storage.StorageException.Kind.NEWER_FORMAT;
 
+import io.millrace.storage.Checksums;
 import io.millrace.storage.StorageException;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,7 +102,7 @@ record FrameHeader(
         target.putInt(at + 44, 0);
         target.putLong(at + 48, 0);
         target.putInt(at + 56, 0);
-        target.putInt(at + CRC_AT, crc(target, at));
+        target.putInt(at + CRC_AT, Checksums.crc32c(target.slice(at, CRC_AT)));
     }
 
     /**
@@ -112,7 +112,7 @@ record FrameHeader(
      * @throws StorageException NEWER_FORMAT
      */
     static @Nullable FrameHeader parse(ByteBuffer source, int at) {
-        if (source.getInt(at) != MAGIC || source.getInt(at + CRC_AT) != crc(source, at)) {
+        if (source.getInt(at) != MAGIC || source.getInt(at + CRC_AT) != Checksums.crc32c(source.slice(at, CRC_AT))) {
             return null;
         }
         int version = source.get(at + 4);
@@ -138,11 +138,5 @@ record FrameHeader(
                 source.getInt(at + 32),
                 source.getInt(at + 36),
                 source.getInt(at + 40));
-    }
-
-    private static int crc(ByteBuffer buffer, int at) {
-        CRC32C crc = new CRC32C();
-        crc.update(buffer.slice(at, CRC_AT));
-        return (int) crc.getValue();
     }
 }

@@ -1,5 +1,6 @@
 package io.millrace.storage.log;
 
+import io.millrace.storage.Checksums;
 import io.millrace.storage.Extent;
 import io.millrace.storage.SegmentMaintenance.MovedExtents;
 import io.millrace.storage.StorageException;
@@ -8,7 +9,6 @@ import io.millrace.storage.file.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.zip.CRC32C;
 
 /**
  * Writes a file of moved extents: the header, frames of extents, the footer. Owned by one thread. Consecutive extents
@@ -101,9 +101,12 @@ final class MovedFile implements MovedExtents {
 
     private void putFrame(int partition, long baseOffset, ByteBuffer payload) {
         int length = payload.remaining();
-        CRC32C crc = new CRC32C();
-        crc.update(payload.duplicate());
-        putHeader(FrameHeader.Kind.MOVED, Integer.toUnsignedLong(partition), baseOffset, length, (int) crc.getValue());
+        putHeader(
+                FrameHeader.Kind.MOVED,
+                Integer.toUnsignedLong(partition),
+                baseOffset,
+                length,
+                Checksums.crc32c(payload));
         put(payload);
         putZeros(FrameHeader.frameBytes(length) - FrameHeader.BYTES - length);
         frames++;
@@ -118,9 +121,7 @@ final class MovedFile implements MovedExtents {
         }
         ByteBuffer footer = ByteBuffer.allocate(SegmentFooter.PAYLOAD_BYTES);
         new SegmentFooter(frames, payloadBytes).put(footer, 0);
-        CRC32C crc = new CRC32C();
-        crc.update(footer.duplicate());
-        putHeader(FrameHeader.Kind.FOOTER, 0, 0, footer.remaining(), (int) crc.getValue());
+        putHeader(FrameHeader.Kind.FOOTER, 0, 0, footer.remaining(), Checksums.crc32c(footer));
         put(footer);
         try {
             write();
@@ -164,9 +165,7 @@ final class MovedFile implements MovedExtents {
     }
 
     private void putZeroFrame(int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(new byte[length]);
-        putHeader(FrameHeader.Kind.PADDING, 0, 0, length, (int) crc.getValue());
+        putHeader(FrameHeader.Kind.PADDING, 0, 0, length, Checksums.crc32c(new byte[length]));
         putZeros(length);
     }
 

@@ -2,10 +2,10 @@ package io.millrace.storage.log;
 
 import static io.millrace.storage.StorageException.Kind.NEWER_FORMAT;
 
+import io.millrace.storage.Checksums;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +51,7 @@ record SegmentHeader(int file, int previousBytes) {
         target.putInt(at + 8, version(file));
         target.putInt(at + 12, file);
         target.putInt(at + 16, previousBytes);
-        target.putInt(at + CRC_AT, crc(target, at));
+        target.putInt(at + CRC_AT, Checksums.crc32c(target.slice(at, CRC_AT)));
     }
 
     /**
@@ -62,7 +62,7 @@ record SegmentHeader(int file, int previousBytes) {
     static @Nullable SegmentHeader parse(ByteBuffer source, int at) {
         if (source.limit() - at < CRC_AT + 4
                 || source.getLong(at) != MAGIC
-                || source.getInt(at + CRC_AT) != crc(source, at)) {
+                || source.getInt(at + CRC_AT) != Checksums.crc32c(source.slice(at, CRC_AT))) {
             return null;
         }
         int version = source.getInt(at + 8);
@@ -72,11 +72,5 @@ record SegmentHeader(int file, int previousBytes) {
                     "Unsupported segment format " + version + "; the highest supported format is " + MOVED_VERSION);
         }
         return new SegmentHeader(source.getInt(at + 12), source.getInt(at + 16));
-    }
-
-    private static int crc(ByteBuffer buffer, int at) {
-        CRC32C crc = new CRC32C();
-        crc.update(buffer.slice(at, CRC_AT));
-        return (int) crc.getValue();
     }
 }

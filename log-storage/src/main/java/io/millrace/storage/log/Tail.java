@@ -1,6 +1,7 @@
 package io.millrace.storage.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.storage.Checksums;
 import io.millrace.storage.Extent;
 import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LentBytes;
@@ -11,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -275,10 +275,16 @@ final class Tail {
     /** Writes the header of a padding or footer frame, whose payload is already in place within one block. */
     @GuardedBy("lock")
     private void putSpecial(Chunk chunk, FrameHeader.Kind kind, int payload) {
-        CRC32C crc = new CRC32C();
         int from = chunk.filled + FrameHeader.BYTES;
-        crc.update(chunk.memory().slice(from, payload));
-        new FrameHeader(kind, 0, 0, payload, (int) crc.getValue(), file, position, flushStart)
+        new FrameHeader(
+                        kind,
+                        0,
+                        0,
+                        payload,
+                        Checksums.crc32c(chunk.memory().slice(from, payload)),
+                        file,
+                        position,
+                        flushStart)
                 .put(chunk.memory(), chunk.filled);
         advance(chunk, FrameHeader.BYTES + payload);
     }

@@ -1,5 +1,6 @@
 package io.millrace.replication.checkpoint;
 
+import io.millrace.storage.Checksums;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.clean.Pace;
@@ -154,7 +155,7 @@ public final class CheckpointDownload {
                 throw new IOException("chunk " + chunk + " of " + file + " is incomplete: the last " + bytes.remaining()
                         + " bytes are missing");
             }
-            if (ManifestCodec.crc(room) == checksum) {
+            if (Checksums.crc32c(room) == checksum) {
                 countRead(room.remaining());
                 return;
             }

@@ -1,5 +1,6 @@
 package io.millrace.replication.checkpoint;
 
+import io.millrace.storage.Checksums;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.clean.Pace;
@@ -49,7 +50,7 @@ record IncomingDirectory(Path directory, FileOps fileOps) {
     }
 
     private static byte[] markOf(CheckpointManifest manifest) {
-        int crc = ManifestCodec.crc(ManifestCodec.encode(manifest));
+        int crc = Checksums.crc32c(ManifestCodec.encode(manifest));
         return ByteBuffer.allocate(Integer.BYTES).putInt(crc).array();
     }
 

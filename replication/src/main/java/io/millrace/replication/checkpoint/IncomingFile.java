@@ -1,5 +1,6 @@
 package io.millrace.replication.checkpoint;
 
+import io.millrace.storage.Checksums;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FileOps;
 import io.millrace.storage.file.LogFile;
@@ -45,7 +46,7 @@ final class IncomingFile implements AutoCloseable {
         try {
             buffer.clear().limit(SmallFile.aligned(length));
             int count = opened.read(buffer, start);
-            return count >= length && ManifestCodec.crc(buffer.position(0).limit(length)) == checksum;
+            return count >= length && Checksums.crc32c(buffer.position(0).limit(length)) == checksum;
         } catch (IOException e) {
             throw StorageException.of("Failed to read " + path, e);
         }

@@ -1,6 +1,7 @@
 package io.millrace.replication.checkpoint;
 
 import io.millrace.storage.AppliedMark;
+import io.millrace.storage.Checksums;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
@@ -13,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +56,7 @@ public final class ManifestCodec {
                 out.writeUTF(file.name());
                 out.writeLong(file.bytes());
             }
-            out.writeInt(crc(bytes.toByteArray()));
+            out.writeInt(Checksums.crc32c(bytes.toByteArray()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -72,7 +72,7 @@ public final class ManifestCodec {
             }
             int version = in.getInt();
             ByteBuffer covered = in.duplicate().rewind().limit(bytes.length - Integer.BYTES);
-            if (in.getInt(covered.limit()) != crc(covered)) {
+            if (in.getInt(covered.limit()) != Checksums.crc32c(covered)) {
                 throw corrupt("checksum mismatch in the checkpoint manifest", null);
             }
             if (version != VERSION) {
@@ -109,16 +109,5 @@ public final class ManifestCodec {
         return cause == null
                 ? new StorageException(Kind.CORRUPT, what)
                 : new StorageException(Kind.CORRUPT, what, cause);
-    }
-
-    static int crc(byte[] bytes) {
-        return crc(ByteBuffer.wrap(bytes));
-    }
-
-    /** Returns the CRC-32C of the bytes from position to limit. Both do not change. */
-    static int crc(ByteBuffer bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes.duplicate());
-        return (int) crc.getValue();
     }
 }

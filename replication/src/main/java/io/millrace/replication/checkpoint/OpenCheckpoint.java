@@ -3,6 +3,7 @@ package io.millrace.replication.checkpoint;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.storage.Checksums;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.file.FileOps;
@@ -61,7 +62,7 @@ final class OpenCheckpoint {
         for (int i = 0; i < sums.length; i++) {
             chunk.clear().limit(file.chunkBytes(i));
             read(file.name(), CheckpointFile.chunkStart(i), chunk);
-            sums[i] = ManifestCodec.crc(chunk.flip());
+            sums[i] = Checksums.crc32c(chunk.flip());
         }
         return sums;
     }

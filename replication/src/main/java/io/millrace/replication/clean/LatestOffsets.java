@@ -1,10 +1,10 @@
 package io.millrace.replication.clean;
 
+import io.millrace.common.Digests;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.DigestException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /**
  * A map from each key to its latest offset, with 24 bytes per key whatever the key's length. It identifies a key by 128
@@ -17,7 +17,7 @@ final class LatestOffsets {
     private static final long NONE = -1;
 
     private final int maxKeys;
-    private final MessageDigest sha = sha256();
+    private final MessageDigest sha = Digests.sha256();
     private final byte[] digest = new byte[32];
     private long[] slots = empty(FIRST_SLOTS);
     private int keys;
@@ -98,13 +98,5 @@ final class LatestOffsets {
             slots[i] = NONE;
         }
         return slots;
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available", e);
-        }
     }
 }

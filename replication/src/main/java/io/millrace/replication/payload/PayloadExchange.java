@@ -1,5 +1,6 @@
 package io.millrace.replication.payload;
 
+import io.millrace.common.Threads;
 import io.millrace.replication.payload.ShardPayloads.Pull;
 import io.millrace.replication.peer.PeerStreams;
 import io.millrace.replication.peer.payload.LentPayload;
@@ -48,11 +49,7 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     public PayloadExchange(PayloadEvents events, LongSupplier nanos) {
         this.events = events;
         this.nanos = nanos;
-        ScheduledThreadPoolExecutor one = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "payload-pull");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ScheduledThreadPoolExecutor one = new ScheduledThreadPoolExecutor(1, Threads.named("payload-pull"));
         one.setRemoveOnCancelPolicy(true);
         one.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         this.sweeper = one;

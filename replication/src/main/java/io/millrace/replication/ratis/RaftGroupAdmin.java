@@ -1,5 +1,6 @@
 package io.millrace.replication.ratis;
 
+import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -257,22 +258,19 @@ final class RaftGroupAdmin {
      */
     private CompletableFuture<Void> ask(Question question, String what, long timeoutMillis) {
         CompletableFuture<RaftClientReply> reply = new CompletableFuture<>();
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        var unused = question.ask().whenComplete((answer, failure) -> {
-                            if (failure == null) {
-                                reply.complete(answer);
-                            } else {
-                                reply.completeExceptionally(failure);
-                            }
-                        });
-                    } catch (IOException | RuntimeException e) {
-                        reply.completeExceptionally(e);
+        Thread thread = Threads.daemon("raft-admin", () -> {
+            try {
+                var unused = question.ask().whenComplete((answer, failure) -> {
+                    if (failure == null) {
+                        reply.complete(answer);
+                    } else {
+                        reply.completeExceptionally(failure);
                     }
-                },
-                "raft-admin");
-        thread.setDaemon(true);
+                });
+            } catch (IOException | RuntimeException e) {
+                reply.completeExceptionally(e);
+            }
+        });
         thread.start();
         // Ratis has its own waits, some without a timeout.
         return reply.orTimeout(timeoutMillis + 1_000, TimeUnit.MILLISECONDS).handle((answer, failure) -> {

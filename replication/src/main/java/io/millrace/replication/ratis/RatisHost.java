@@ -1,6 +1,7 @@
 package io.millrace.replication.ratis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -8,12 +9,12 @@ import io.millrace.replication.LogEnd;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ReplicatedLog;
 import io.millrace.replication.payload.PayloadExchange;
-import io.millrace.replication.ratis.recovery.DirectoryForce;
 import io.millrace.replication.ratis.recovery.RaftDirectory;
 import io.millrace.replication.ratis.recovery.RaftLogRecovery;
 import io.millrace.replication.ratis.transport.RaftPort;
 import io.millrace.storage.FailStop;
 import io.millrace.storage.StorageException;
+import io.millrace.storage.file.Directories;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -97,7 +98,7 @@ public final class RatisHost implements AutoCloseable {
         this.exchange = exchange;
         this.events = events;
         this.failStop = failStop;
-        this.watchdog = Executors.newSingleThreadScheduledExecutor(task -> daemon("raft-watchdog", task));
+        this.watchdog = Executors.newSingleThreadScheduledExecutor(Threads.named("raft-watchdog"));
         this.succession = new Succession(config.brokerId());
     }
 
@@ -181,7 +182,7 @@ public final class RatisHost implements AutoCloseable {
         try {
             // Ratis formats an empty directory, and finds its group by the directory's name.
             Files.createDirectories(root);
-            DirectoryForce.force(group.directory());
+            Directories.force(group.directory());
             var recovered = new RaftLogRecovery(
                             name, current, group.shardLog(), group.machine().applied())
                     .run();
@@ -481,7 +482,7 @@ public final class RatisHost implements AutoCloseable {
     /** Closes a part of Ratis on a new thread, with a time limit. If it hangs, it is abandoned. */
     static void closeInTime(String what, Closeable part, LongSupplier nanos) {
         long start = nanos.getAsLong();
-        Thread closer = daemon("raft-close", () -> {
+        Thread closer = Threads.daemon("raft-close", () -> {
             try {
                 part.close();
             } catch (IOException | RuntimeException e) {
@@ -489,22 +490,12 @@ public final class RatisHost implements AutoCloseable {
             }
         });
         closer.start();
-        try {
-            closer.join(CLOSE_TIMEOUT_MILLIS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(closer, CLOSE_TIMEOUT_MILLIS);
         long millis = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - start);
         if (closer.isAlive()) {
             log.error("Timed out closing {} after {} ms; continuing the shutdown", what, millis);
         } else {
             log.info("Closed {} in {} ms", what, millis);
         }
-    }
-
-    private static Thread daemon(String threadName, Runnable task) {
-        Thread thread = new Thread(task, threadName);
-        thread.setDaemon(true);
-        return thread;
     }
 }

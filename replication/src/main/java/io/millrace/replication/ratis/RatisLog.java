@@ -1,5 +1,6 @@
 package io.millrace.replication.ratis;
 
+import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -24,7 +25,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -275,8 +275,7 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
      * applied.
      */
     private void replied(Pending<R> pending, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause = Futures.unwrapOrNull(failure);
         if (reply != null && reply.getException() != null) {
             cause = reply.getException();
         }

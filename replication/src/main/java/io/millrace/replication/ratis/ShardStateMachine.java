@@ -1,5 +1,6 @@
 package io.millrace.replication.ratis;
 
+import io.millrace.common.Threads;
 import io.millrace.replication.EntrySequence;
 import io.millrace.replication.ReplicatedMachine;
 import io.millrace.replication.ratis.Proposals.Pending;
@@ -215,8 +216,7 @@ final class ShardStateMachine<R>
         if (attached == null) {
             return;
         }
-        Thread closer = new Thread(attached::close, name + "-close");
-        closer.setDaemon(true);
+        Thread closer = Threads.daemon(name + "-close", attached::close);
         closer.start();
     }
 

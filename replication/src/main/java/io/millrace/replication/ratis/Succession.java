@@ -1,5 +1,6 @@
 package io.millrace.replication.ratis;
 
+import io.millrace.common.Threads;
 import io.millrace.replication.LogEnd;
 import io.millrace.replication.RaftVoter;
 import java.io.IOException;
@@ -39,11 +40,7 @@ final class Succession implements AutoCloseable {
 
     Succession(int self) {
         this.self = self;
-        this.threads = Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "raft-succession");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.threads = Executors.newCachedThreadPool(Threads.named("raft-succession"));
     }
 
     /** @param shards with a replica on this broker; those that {@code dead} led need a new leader */

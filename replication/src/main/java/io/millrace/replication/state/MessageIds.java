@@ -1,5 +1,6 @@
 package io.millrace.replication.state;
 
+import io.millrace.common.Digests;
 import io.millrace.error.ErrorCode;
 import io.millrace.record.BatchReader;
 import io.millrace.record.DecodeLimits;
@@ -7,7 +8,6 @@ import io.millrace.record.InvalidBatchException;
 import io.millrace.record.ReservedHeaders;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,7 @@ public final class MessageIds {
     public static @Nullable MessageIds of(ByteBuffer batch, long windowMicros) {
         try (BatchReader reader = new BatchReader(DecodeLimits.DEFAULT)) {
             int count = reader.open(batch, batch.position()).lastOffsetDelta() + 1;
-            MessageDigest digest = sha256();
+            MessageDigest digest = Digests.sha256();
             long[] halves = null;
             while (reader.next()) {
                 byte[] id = ReservedHeaders.messageId(reader.headers());
@@ -62,14 +62,6 @@ public final class MessageIds {
                             + ". Send smaller batches.");
         }
         return new long[2 * count];
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available", e);
-        }
     }
 
     public long windowMicros() {

@@ -1,5 +1,7 @@
 package io.millrace.replication.write;
 
+import io.millrace.common.Futures;
+import io.millrace.common.Threads;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -18,7 +20,6 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -101,8 +102,7 @@ public final class ShardWriter {
         this.applied = new AppliedReads(machine.table(), index);
         this.assembler = new EntryAssembler(config, applied, applied::rows);
         this.pace = new ProposalPace(config.paceNanos());
-        this.thread = new Thread(this::run, "shard-" + shard + "-writer");
-        this.thread.setDaemon(true);
+        this.thread = Threads.daemon("shard-" + shard + "-writer", this::run);
     }
 
     public void start() {
@@ -424,8 +424,7 @@ public final class ShardWriter {
     }
 
     private Fault faultOf(@Nullable Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause = Futures.unwrapOrNull(failure);
         if (cause instanceof FaultException known) {
             return known.fault();
         }

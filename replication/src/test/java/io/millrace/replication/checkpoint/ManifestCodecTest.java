@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.storage.AppliedMark;
+import io.millrace.storage.Checksums;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
@@ -66,7 +67,7 @@ class ManifestCodecTest {
         byte[] newer = ManifestCodec.encode(MANIFEST);
         ByteBuffer out = ByteBuffer.wrap(newer);
         out.putInt(8, 2);
-        out.putInt(newer.length - 4, ManifestCodec.crc(out.slice(0, newer.length - 4)));
+        out.putInt(newer.length - 4, Checksums.crc32c(out.slice(0, newer.length - 4)));
 
         assertThatThrownBy(() -> ManifestCodec.decode(newer))
                 .isInstanceOfSatisfying(

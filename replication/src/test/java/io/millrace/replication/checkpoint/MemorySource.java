@@ -1,6 +1,7 @@
 package io.millrace.replication.checkpoint;
 
 import io.millrace.storage.AppliedMark;
+import io.millrace.storage.Checksums;
 import io.millrace.storage.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -74,7 +75,7 @@ final class MemorySource implements CheckpointSource {
         call();
         int[] sums = new int[file.chunks()];
         for (int i = 0; i < sums.length; i++) {
-            sums[i] = ManifestCodec.crc(
+            sums[i] = Checksums.crc32c(
                     ByteBuffer.wrap(bytes(file.name()), (int) CheckpointFile.chunkStart(i), file.chunkBytes(i)));
         }
         return sums;

@@ -4,8 +4,8 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Futures;
 import io.millrace.error.Fault;
-import java.util.concurrent.CompletionException;
 
 /** The replies to faults of the core. */
 public final class Replies {
@@ -17,8 +17,7 @@ public final class Replies {
 
     /** Returns the reply to a failure of an operation on a queue. */
     public static AmqpException of(Throwable failure, QualifiedName queue) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause = Futures.unwrap(failure);
         return cause instanceof AmqpException known ? known : of(Waiting.faultOf(cause, queue.name()), queue);
     }
 

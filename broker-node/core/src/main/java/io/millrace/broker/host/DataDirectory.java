@@ -7,6 +7,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.checkpoint.ReplicaPaths;
+import io.millrace.storage.file.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -21,13 +22,11 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -269,9 +268,7 @@ public final class DataDirectory implements AutoCloseable {
 
     static void force(@Nullable Path directory) throws IOException {
         if (directory != null) {
-            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-                channel.force(true);
-            }
+            Directories.force(directory);
         }
     }
 
@@ -394,11 +391,11 @@ public final class DataDirectory implements AutoCloseable {
         Path all = root.resolve(SHARDS);
         Path removed = all.resolve(id + REMOVED_SUFFIX);
         try {
-            delete(removed);
+            Directories.delete(removed);
             if (Files.exists(all.resolve(Integer.toString(id)))) {
                 Files.move(all.resolve(Integer.toString(id)), removed, StandardCopyOption.ATOMIC_MOVE);
                 force(all);
-                delete(removed);
+                Directories.delete(removed);
             }
         } catch (IOException e) {
             throw unwritable("Cannot delete the files of shard " + id, e);
@@ -441,21 +438,10 @@ public final class DataDirectory implements AutoCloseable {
         }
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(all, "*" + REMOVED_SUFFIX)) {
             for (Path entry : entries) {
-                delete(entry);
+                Directories.delete(entry);
             }
         } catch (IOException e) {
             throw unwritable("Cannot delete the files of a removed replica", e);
-        }
-    }
-
-    private static void delete(Path tree) throws IOException {
-        if (!Files.exists(tree)) {
-            return;
-        }
-        try (Stream<Path> all = Files.walk(tree)) {
-            for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(each);
-            }
         }
     }
 

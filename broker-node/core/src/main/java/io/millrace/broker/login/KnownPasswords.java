@@ -4,16 +4,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Secret;
 import io.millrace.broker.access.User;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
+import io.millrace.common.Digests;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Remembers correct passwords for ten minutes, as keyed hashes in memory, because some programs log in for each message.
@@ -26,7 +23,7 @@ final class KnownPasswords {
     private static final int KEY_BYTES = 32;
     private static final String MAC = "HmacSHA256";
 
-    private final SecretKeySpec key;
+    private final byte[] key;
     private final InstantSource clock;
 
     @GuardedBy("this")
@@ -37,7 +34,7 @@ final class KnownPasswords {
     private record Known(List<ScramVerifier> verifiers, Secret hash, long sinceMillis) {}
 
     private KnownPasswords(byte[] key, InstantSource clock) {
-        this.key = new SecretKeySpec(key, MAC);
+        this.key = key;
         this.clock = clock;
     }
 
@@ -77,12 +74,6 @@ final class KnownPasswords {
     }
 
     private Secret hash(String password) {
-        try {
-            Mac mac = Mac.getInstance(MAC);
-            mac.init(key);
-            return new Secret(mac.doFinal(password.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("The JVM does not support " + MAC, e);
-        }
+        return new Secret(Digests.hmac(MAC, key, password));
     }
 }

@@ -8,6 +8,7 @@ import io.millrace.broker.http.HttpServer;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.BrokerTls;
+import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -64,12 +65,8 @@ public final class OpsServer implements AutoCloseable {
     }
 
     private static ExecutorService pool(String name, int threads) {
-        ThreadPoolExecutor pool =
-                new ThreadPoolExecutor(threads, threads, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(512), task -> {
-                    Thread thread = new Thread(task, "http-" + name);
-                    thread.setDaemon(true);
-                    return thread;
-                });
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threads, threads, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(512), Threads.named("http-" + name));
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }

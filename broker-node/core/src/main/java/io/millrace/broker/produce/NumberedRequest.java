@@ -1,10 +1,9 @@
 package io.millrace.broker.produce;
 
+import io.millrace.common.Digests;
 import io.millrace.replication.state.Producer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /**
  * The identity of a producer's request, so that a retry is stored only once. In each partition its records are one
@@ -24,11 +23,7 @@ public record NumberedRequest(long producerId, int sequence) {
      * million.
      */
     private static long id(String producer) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(producer.getBytes(StandardCharsets.UTF_8));
-            return Producer.FIRST_NAMED | (ByteBuffer.wrap(hash).getLong() >>> 2);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available", e);
-        }
+        byte[] hash = Digests.sha256().digest(producer.getBytes(StandardCharsets.UTF_8));
+        return Producer.FIRST_NAMED | (ByteBuffer.wrap(hash).getLong() >>> 2);
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.broker.repair;
 
 import io.millrace.broker.host.RatePace;
+import io.millrace.common.Threads;
 import io.millrace.error.FaultException;
 import io.millrace.replication.extent.ScanVisitor;
 import io.millrace.replication.shard.Shard;
@@ -154,10 +155,6 @@ public final class Scrub implements AutoCloseable {
     public void close() {
         stopped.countDown();
         pace.stop();
-        try {
-            thread.join(CLOSE_TIMEOUT.toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(thread, CLOSE_TIMEOUT.toMillis());
     }
 }

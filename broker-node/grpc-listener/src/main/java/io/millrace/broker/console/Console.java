@@ -12,6 +12,7 @@ import io.millrace.broker.rpc.PublicMethods;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.transport.FairExecutor;
 import io.millrace.broker.rpc.transport.Transport;
+import io.millrace.common.Futures;
 import io.millrace.error.FaultException;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.ErrorCode;
@@ -20,7 +21,6 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -100,7 +100,7 @@ public final class Console implements Consumer<HttpCall> {
     }
 
     private static void fail(HttpCall exchange, Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Futures.unwrap(failure);
         if (cause instanceof FaultException e) {
             JsonAnswers.refuse(exchange, JsonAnswers.error(e.fault()));
             return;

@@ -1,8 +1,8 @@
 package io.millrace.broker.access;
 
+import io.millrace.common.Digests;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.UUID;
@@ -16,16 +16,12 @@ public final class PasswordSalt {
     private PasswordSalt() {}
 
     public static byte[] of(UUID cluster, String user, ScramVerifier.Mechanism mechanism) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(ByteBuffer.allocate(2 * Long.BYTES)
-                    .putLong(cluster.getMostSignificantBits())
-                    .putLong(cluster.getLeastSignificantBits())
-                    .array());
-            digest.update((mechanism.saslName() + " " + user).getBytes(StandardCharsets.UTF_8));
-            return Arrays.copyOf(digest.digest(), ScramVerifier.SALT_BYTES);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("The JVM does not support SHA-256", e);
-        }
+        MessageDigest digest = Digests.sha256();
+        digest.update(ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(cluster.getMostSignificantBits())
+                .putLong(cluster.getLeastSignificantBits())
+                .array());
+        digest.update((mechanism.saslName() + " " + user).getBytes(StandardCharsets.UTF_8));
+        return Arrays.copyOf(digest.digest(), ScramVerifier.SALT_BYTES);
     }
 }

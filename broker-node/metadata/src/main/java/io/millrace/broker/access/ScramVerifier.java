@@ -1,12 +1,10 @@
 package io.millrace.broker.access;
 
-import java.nio.charset.StandardCharsets;
+import io.millrace.common.Digests;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
-import javax.crypto.spec.SecretKeySpec;
 
 /** The data with which a broker checks a password without knowing it, as RFC 5802 defines them. Immutable. */
 public record ScramVerifier(Mechanism mechanism, byte[] salt, int rounds, Secret storedKey, Secret serverKey) {
@@ -41,6 +39,14 @@ public record ScramVerifier(Mechanism mechanism, byte[] salt, int rounds, Secret
         public String saslName() {
             return "SCRAM-" + digest;
         }
+
+        byte[] hash(byte[] bytes) {
+            return Digests.of(digest).digest(bytes);
+        }
+
+        byte[] hmac(byte[] key, String text) {
+            return Digests.hmac(mac, key, text);
+        }
     }
 
     public ScramVerifier {
@@ -60,22 +66,10 @@ public record ScramVerifier(Mechanism mechanism, byte[] salt, int rounds, Secret
                     .generateSecret(spec)
                     .getEncoded();
             spec.clearPassword();
-            byte[] clientKey = mac(mechanism, salted, "Client Key");
-            return new ScramVerifier(
-                    mechanism,
-                    salt,
-                    rounds,
-                    new Secret(MessageDigest.getInstance(mechanism.digest).digest(clientKey)),
-                    new Secret(mac(mechanism, salted, "Server Key")));
+            return ScramProof.verifier(mechanism, salted, salt, rounds);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("The JVM does not support " + mechanism.mac, e);
         }
-    }
-
-    private static byte[] mac(Mechanism mechanism, byte[] key, String text) throws GeneralSecurityException {
-        Mac mac = Mac.getInstance(mechanism.mac);
-        mac.init(new SecretKeySpec(key, mechanism.mac));
-        return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Whether this is the password. Takes tens of milliseconds of processor time. */

@@ -1,7 +1,6 @@
 package io.millrace.broker.access;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.millrace.common.Digests;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -44,12 +43,7 @@ public final class TokenText {
 
     /** Returns what brokers store of the secret. */
     public Secret hash() {
-        try {
-            return new Secret(MessageDigest.getInstance("SHA-256")
-                    .digest(Arrays.copyOfRange(bytes, ID_BYTES, ID_BYTES + SECRET_BYTES)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("The JVM does not support SHA-256", e);
-        }
+        return new Secret(Digests.sha256().digest(Arrays.copyOfRange(bytes, ID_BYTES, ID_BYTES + SECRET_BYTES)));
     }
 
     /** Returns the text for the client. */

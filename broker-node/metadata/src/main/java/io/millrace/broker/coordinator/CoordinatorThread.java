@@ -1,8 +1,8 @@
 package io.millrace.broker.coordinator;
 
+import io.millrace.common.Futures;
 import io.millrace.time.Time;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -87,11 +87,8 @@ public final class CoordinatorThread {
     /** Passes the result or the failure of a write to a task on this thread. It never runs within this call. */
     public <T extends @Nullable Object> void whenComplete(
             CompletableFuture<T> write, BiConsumer<T, @Nullable Throwable> then) {
-        var unused = write.whenComplete((result, failure) -> run(() -> then.accept(result, unwrap(failure))));
-    }
-
-    private static @Nullable Throwable unwrap(@Nullable Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        var unused =
+                write.whenComplete((result, failure) -> run(() -> then.accept(result, Futures.unwrapOrNull(failure))));
     }
 
     /** Runs a blocking call in a pool, and continues as {@link #whenComplete}. A rejection by the pool is a failure. */

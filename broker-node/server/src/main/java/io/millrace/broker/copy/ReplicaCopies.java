@@ -6,6 +6,7 @@ import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.RatePace;
 import io.millrace.broker.ops.CopyState;
 import io.millrace.broker.peer.RemoteCheckpoint;
+import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -329,10 +330,6 @@ public final class ReplicaCopies implements AutoCloseable {
         wanted.close();
         pace.stop();
         sources.end();
-        try {
-            thread.join(CLOSE_MILLIS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(thread, CLOSE_MILLIS);
     }
 }

@@ -1,5 +1,6 @@
 package io.millrace.broker.lifecycle;
 
+import io.millrace.common.Threads;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -30,7 +31,7 @@ final class Pools {
                         60,
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(QUEUED_TASKS),
-                        new NamedThreads(name)) {
+                        Threads.numbered("broker-" + name)) {
                     @Override
                     protected void afterExecute(Runnable task, @Nullable Throwable failure) {
                         tellError(task);
@@ -41,12 +42,13 @@ final class Pools {
     }
 
     static ScheduledThreadPoolExecutor timers(String name, int threads) {
-        ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(threads, new NamedThreads(name)) {
-            @Override
-            protected void afterExecute(Runnable task, @Nullable Throwable failure) {
-                tellError(task);
-            }
-        };
+        ScheduledThreadPoolExecutor timers =
+                new ScheduledThreadPoolExecutor(threads, Threads.numbered("broker-" + name)) {
+                    @Override
+                    protected void afterExecute(Runnable task, @Nullable Throwable failure) {
+                        tellError(task);
+                    }
+                };
         timers.setRemoveOnCancelPolicy(true);
         timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         return timers;

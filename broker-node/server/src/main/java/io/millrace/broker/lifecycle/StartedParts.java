@@ -1,5 +1,6 @@
 package io.millrace.broker.lifecycle;
 
+import io.millrace.common.Threads;
 import io.millrace.time.Time;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -36,7 +37,7 @@ public final class StartedParts implements AutoCloseable {
 
     /** Returns one thread for a state that advances with this time. */
     public ScheduledExecutorService stateThread(String name, Time time) {
-        return stopped(name, time.timers(1, new NamedThreads(name)));
+        return stopped(name, time.timers(1, Threads.numbered("broker-" + name)));
     }
 
     private <T extends ExecutorService> T stopped(String name, T pool) {

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.peer.MetadataStream;
 import io.millrace.broker.peer.PeerClient;
+import io.millrace.common.Threads;
 import io.millrace.error.FaultException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -52,8 +53,7 @@ final class MetadataFollower implements AutoCloseable {
         this.self = self;
         this.leadsHere = leadsHere;
         this.replicaImage = replicaImage;
-        this.thread = new Thread(this::run, "metadata-follower");
-        this.thread.setDaemon(true);
+        this.thread = Threads.daemon("metadata-follower", this::run);
     }
 
     void start() {
@@ -117,10 +117,6 @@ final class MetadataFollower implements AutoCloseable {
     @Override
     public void close() {
         thread.interrupt();
-        try {
-            thread.join(2_000);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(thread, 2_000);
     }
 }

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.peer.PeerClient;
+import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -54,8 +55,7 @@ final class Registration implements AutoCloseable {
         this.peers = peers;
         this.leadsHere = leadsHere;
         this.entry = entry;
-        this.thread = new Thread(this::run, "registration");
-        this.thread.setDaemon(true);
+        this.thread = Threads.daemon("registration", this::run);
     }
 
     void start() {
@@ -179,10 +179,6 @@ final class Registration implements AutoCloseable {
     @Override
     public void close() {
         thread.interrupt();
-        try {
-            thread.join(2_000);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(thread, 2_000);
     }
 }

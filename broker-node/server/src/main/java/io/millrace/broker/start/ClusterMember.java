@@ -11,7 +11,6 @@ import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.leader.LeaderClient;
-import io.millrace.broker.lifecycle.NamedThreads;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.member.ActiveMember;
 import io.millrace.broker.member.Membership;
@@ -26,6 +25,7 @@ import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.repair.OtherReplicas;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
+import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.MetadataEntry;
@@ -81,7 +81,7 @@ final class ClusterMember implements ClusterRole {
                         config.copies().rate(),
                         config.storage().diskReserveBytes(),
                         host.nanos(),
-                        new NamedThreads("copies")));
+                        Threads.numbered("broker-copies")));
         BrokerMetrics.copies(host.metrics(), copies, shards);
         stuck.copying(copies);
         directory.begun();

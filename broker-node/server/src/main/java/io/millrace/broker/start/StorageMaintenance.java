@@ -4,11 +4,11 @@ import io.millrace.broker.clean.Compactions;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.Upkeep;
-import io.millrace.broker.lifecycle.NamedThreads;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.repair.Repairs;
 import io.millrace.broker.repair.Scrub;
+import io.millrace.common.Threads;
 import io.millrace.time.Time;
 import java.util.function.LongSupplier;
 
@@ -27,11 +27,15 @@ public final class StorageMaintenance {
                 storage.diskReserveBytes() / 2,
                 storage.rewriteRate(),
                 host.config().limits().producerExpiry());
-        parts.add("upkeep", Upkeep.start(shards, upkeep, role::isCurrent, time, nanos, new NamedThreads("upkeep")));
-        parts.add("repairs", Repairs.start(shards::shards, role.otherReplicas(), nanos, new NamedThreads("repairs")));
+        parts.add(
+                "upkeep",
+                Upkeep.start(shards, upkeep, role::isCurrent, time, nanos, Threads.numbered("broker-upkeep")));
+        parts.add(
+                "repairs",
+                Repairs.start(shards::shards, role.otherReplicas(), nanos, Threads.numbered("broker-repairs")));
         Scrub.Settings scrubbing = new Scrub.Settings(storage.scrubRate(), storage.scrubInterval());
-        Scrub scrub =
-                parts.add("scrub", Scrub.start(shards::shards, scrubbing, time, nanos, new NamedThreads("scrub")));
+        Scrub scrub = parts.add(
+                "scrub", Scrub.start(shards::shards, scrubbing, time, nanos, Threads.numbered("broker-scrub")));
         BrokerMetrics.scrub(host.metrics(), scrub);
         Compactions compactions = parts.add(
                 "compactions",
@@ -42,7 +46,7 @@ public final class StorageMaintenance {
                         storage.rewriteRate(),
                         time,
                         nanos,
-                        new NamedThreads("compactions")));
+                        Threads.numbered("broker-compactions")));
         BrokerMetrics.compactions(host.metrics(), compactions);
     }
 }

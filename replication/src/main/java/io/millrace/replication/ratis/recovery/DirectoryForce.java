@@ -1,10 +1,9 @@
 package io.millrace.replication.ratis.recovery;
 
+import io.millrace.storage.file.Directories;
 import java.io.File;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /**
  * Makes the names in a Raft log's directory durable. Ratis creates, renames and deletes segment files and its term file
@@ -39,13 +38,6 @@ public final class DirectoryForce {
         } else {
             forceAgain--;
         }
-        force(directory.toPath());
-    }
-
-    /** Forces a directory, so that the names in it survive a power failure. */
-    public static void force(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        Directories.force(directory.toPath());
     }
 }

@@ -6,6 +6,7 @@ import io.millrace.replication.ratis.recovery.RaftLogFile.Entry;
 import io.millrace.replication.ratis.recovery.RaftLogFile.Name;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
+import io.millrace.storage.file.Directories;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
@@ -88,7 +89,7 @@ public final class RaftDirectory implements RaftFiles {
             Files.delete(names.get(i).path());
         }
         raiseTerm(current, term);
-        DirectoryForce.force(current);
+        Directories.force(current);
     }
 
     /** Raises the stored term. The replica must not have voted in this term. */

@@ -1,5 +1,6 @@
 package io.millrace.replication.ratis.recovery;
 
+import io.millrace.storage.Checksums;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -8,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
@@ -142,9 +142,7 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, int va
         if (length <= 0 || length > bytes.limit() - at - CRC_BYTES || bytes.get(at) != TERM_TAG) {
             return null;
         }
-        CRC32C crc = new CRC32C();
-        crc.update(bytes.slice(position, at + length - position));
-        if ((int) crc.getValue() != bytes.getInt(at + length)) {
+        if (Checksums.crc32c(bytes.slice(position, at + length - position)) != bytes.getInt(at + length)) {
             return null;
         }
         try {

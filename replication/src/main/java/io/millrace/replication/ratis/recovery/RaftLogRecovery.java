@@ -9,6 +9,7 @@ import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.SecondTry;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
+import io.millrace.storage.file.Directories;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -287,8 +288,8 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
                 channel.force(true);
             }
         }
-        DirectoryForce.force(directory);
-        DirectoryForce.force(directory.resolveSibling("."));
+        Directories.force(directory);
+        Directories.force(directory.resolveSibling("."));
     }
 
     private StorageException corrupt(String what) {

@@ -2,9 +2,9 @@ package io.millrace.replication.state.codec;
 
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.storage.Checksums;
 import io.millrace.storage.StorageException;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /**
  * Encodes and decodes facts: data that the leader extracts from the records of a batch, so that no other replica has
@@ -25,22 +25,16 @@ public final class FactsCodec {
         for (int i = 0; i < ids.count(); i++) {
             out.putLong(ids.high(i)).putLong(ids.low(i));
         }
-        return out.putInt(0, crc(out.flip().position(4))).position(0);
+        return out.putInt(0, Checksums.crc32c(out.flip().position(4))).position(0);
     }
 
     public static int sizeOf(MessageIds ids) {
         return FIXED + 16 * ids.count();
     }
 
-    private static int crc(ByteBuffer bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes.duplicate());
-        return (int) crc.getValue();
-    }
-
     /** @throws UnknownEntryException if there are columns that this version does not know */
     public static MessageIds decode(ByteBuffer facts) {
-        if (facts.remaining() < FIXED || facts.getInt() != crc(facts)) {
+        if (facts.remaining() < FIXED || facts.getInt() != Checksums.crc32c(facts)) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT, "the stored record metadata of a batch is corrupt");
         }

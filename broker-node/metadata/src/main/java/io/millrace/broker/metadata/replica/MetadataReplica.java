@@ -5,6 +5,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.common.Threads;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -68,11 +69,8 @@ public final class MetadataReplica implements AutoCloseable {
         this.timeout = timeout;
         this.clock = new ShardClock(machine.timeMicros(), TimeUnit.MILLISECONDS.toMicros(time.millis()), time::nanos);
         this.checkpointedIndex = index.applied().raftIndex();
-        this.proposer = new ThreadPoolExecutor(1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-            Thread thread = new Thread(task, "metadata-changes");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.proposer = new ThreadPoolExecutor(
+                1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Threads.named("metadata-changes"));
         proposer.allowCoreThreadTimeOut(true);
         this.commands = new CommandQueue(
                 entry -> propose(entry, (image, any) -> null).thenApply(MetadataReplica::results), proposer);

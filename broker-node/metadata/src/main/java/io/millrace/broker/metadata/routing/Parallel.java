@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
+import io.millrace.common.Threads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,11 +24,7 @@ public final class Parallel {
             1,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
-            task -> {
-                Thread thread = new Thread(task, "parallel-calls");
-                thread.setDaemon(true);
-                return thread;
-            },
+            Threads.named("parallel-calls"),
             new ThreadPoolExecutor.CallerRunsPolicy());
 
     private Parallel() {}

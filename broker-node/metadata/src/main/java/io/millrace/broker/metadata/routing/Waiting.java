@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
+import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -37,9 +38,7 @@ public final class Waiting {
 
     /** Returns the fault that a future failed with. Any other failure is a bug of ours, reported as INTERNAL. */
     public static Fault faultOf(Throwable failure, String resource) {
-        Throwable cause = failure instanceof java.util.concurrent.CompletionException && failure.getCause() != null
-                ? failure.getCause()
-                : failure;
+        Throwable cause = Futures.unwrap(failure);
         return cause instanceof FaultException exception
                 ? exception.fault()
                 : Fault.unknown(ErrorCode.INTERNAL, resource, "Unexpected error: " + cause);
