@@ -25,12 +25,8 @@ public final class OneCopy<T extends Message> implements Marshaller<T> {
     private final Parser<T> parser;
     private final IntFunction<byte[]> arrays;
 
-    /** @param usual serializes the message */
-    public OneCopy(Marshaller<T> usual, Parser<T> parser) {
-        this(usual, parser, byte[]::new);
-    }
-
     /**
+     * @param usual serializes the message
      * @param arrays returns an array of at least the given length, which no other code writes to while the message is
      *     in use
      */

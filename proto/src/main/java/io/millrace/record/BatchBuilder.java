@@ -82,28 +82,6 @@ public final class BatchBuilder {
     }
 
     /**
-     * Appends a record whose key and value are the remaining bytes of buffers. The positions of the buffers do not
-     * change.
-     */
-    public void append(
-            long timestampMillis, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
-        int keyLength = key == null ? -1 : key.remaining();
-        int valueLength = value == null ? -1 : value.remaining();
-        int p = begin(timestampMillis, keyLength, valueLength, headers);
-        p = Varints.write(bytes, p, keyLength);
-        if (key != null) {
-            key.get(key.position(), bytes, p, keyLength);
-            p += keyLength;
-        }
-        p = Varints.write(bytes, p, valueLength);
-        if (value != null) {
-            value.get(value.position(), bytes, p, valueLength);
-            p += valueLength;
-        }
-        end(timestampMillis, p, headers);
-    }
-
-    /**
      * Writes the fields before the key, reserves room for the whole record, and returns the position after these
      * fields.
      */

@@ -409,11 +409,6 @@ public final class BatchReader implements AutoCloseable {
         }
     }
 
-    /** Returns the length of the key, or -1 if the record has no key. */
-    public int keyLength() {
-        return keyLength;
-    }
-
     /** Returns the length of the value, or -1 if the record has no value. */
     public int valueLength() {
         loadBefore(VALUE);
@@ -442,12 +437,6 @@ public final class BatchReader implements AutoCloseable {
     public @Nullable ByteBuffer keyView() {
         loadBefore(VALUE);
         return isStreamed ? view(loadedKey, 0, keyLength) : view(in.bytes(), keyPosition, keyLength);
-    }
-
-    /** Returns a view of the value, without a copy; valid until the cursor moves. */
-    public @Nullable ByteBuffer valueView() {
-        loadBefore(HEADERS);
-        return isStreamed ? view(loadedValue, 0, valueLength) : view(in.bytes(), valuePosition, valueLength);
     }
 
     private static @Nullable ByteBuffer view(byte[] bytes, int from, int length) {

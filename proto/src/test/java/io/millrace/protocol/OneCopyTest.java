@@ -20,8 +20,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OneCopyTest {
-    private final OneCopy<FetchResponse> marshaller =
-            new OneCopy<>(ProtoUtils.marshaller(FetchResponse.getDefaultInstance()), FetchResponse.parser());
+    private final OneCopy<FetchResponse> marshaller = new OneCopy<>(
+            ProtoUtils.marshaller(FetchResponse.getDefaultInstance()), FetchResponse.parser(), byte[]::new);
 
     /** As gRPC hands them over. */
     private static final class MessageStream extends ByteArrayInputStream implements KnownLength {

@@ -17,14 +17,11 @@ class BatchBuilderTest {
     private static final byte[] BYTES = "0123456789".getBytes(StandardCharsets.UTF_8);
 
     @Test
-    void takesPartsOfArraysAndBuffers() {
+    void takesPartsOfArrays() {
         BatchBuilder builder = new BatchBuilder(0);
         builder.append(5, BYTES, 2, 3, BYTES, 9, 1, List.of());
-        ByteBuffer direct =
-                ByteBuffer.allocateDirect(10).put(0, BYTES).position(1).limit(4);
-        builder.append(6, direct, ByteBuffer.wrap(BYTES).asReadOnlyBuffer(), List.of());
-        builder.append(7, (ByteBuffer) null, null, List.of());
-        assertThat(direct.position()).isEqualTo(1);
+        builder.append(6, BYTES, 1, 3, BYTES, 0, BYTES.length, List.of());
+        builder.append(7, null, null, List.of());
 
         List<LogRecord> records = BatchReader.readAll(builder.build(Compression.NONE), 0, DecodeLimits.DEFAULT);
         assertThat(records.get(0).key()).asString().isEqualTo("234");
@@ -42,10 +39,10 @@ class BatchBuilderTest {
         BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
         reader.open(builder.build(Compression.NONE), 0);
         assertThat(reader.next()).isTrue();
-        assertThat(reader.keyLength()).isEqualTo(10);
+
         assertThat(reader.keyView()).isEqualTo(ByteBuffer.wrap(BYTES));
         assertThat(reader.valueLength()).isEqualTo(-1);
-        assertThat(reader.valueView()).isNull();
+        assertThat(reader.value()).isNull();
         assertThat(reader.headerCount()).isEqualTo(1);
         assertThat(reader.headers()).isEqualTo(reader.headers());
         assertThat(reader.next()).isFalse();

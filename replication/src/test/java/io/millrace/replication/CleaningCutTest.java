@@ -105,7 +105,7 @@ class CleaningCutTest {
                     new Compaction(
                                     life.shard.batches(),
                                     PARTITION,
-                                    new Compaction.Rules(0, 1_000, 1_000),
+                                    new Compaction.Rules(0, 1_000, 1_000, true),
                                     random.nextInt(1, 50),
                                     Pace.UNBOUNDED)
                             .run(life.time.millis());

@@ -40,7 +40,7 @@ class CompactionReadersTest {
         ExecutorService threads = Executors.newFixedThreadPool(5);
         try (ShardRig rig = new ShardRig(directory).withPartitions(P0)) {
             Compaction compaction = new Compaction(
-                    rig.shard.batches(), P0, new Compaction.Rules(0, 0, Long.MAX_VALUE), 1_000, Pace.UNBOUNDED);
+                    rig.shard.batches(), P0, new Compaction.Rules(0, 0, Long.MAX_VALUE, true), 1_000, Pace.UNBOUNDED);
             List<Future<?>> running = new ArrayList<>();
             running.add(threads.submit(repeated(() -> compaction.run(rig.time.millis()))));
             running.add(threads.submit(repeated(() -> {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** Compaction against a map: whatever is written in between, and however little memory it has. */
 class CompactionTest {
     private static final long RETENTION_MILLIS = 60_000;
-    private static final Rules RULES = new Rules(0, 1_000, RETENTION_MILLIS);
+    private static final Rules RULES = new Rules(0, 1_000, RETENTION_MILLIS, true);
 
     /** What was appended, and what of it may be gone. */
     private static final class Model {

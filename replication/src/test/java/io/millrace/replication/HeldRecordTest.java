@@ -94,7 +94,7 @@ class HeldRecordTest {
             fill(rig, offset -> offset == HELD ? "alone" : "busy");
             long before = fileBytes(rig);
             Compaction compaction = new Compaction(
-                    rig.shard.batches(), P0, new Compaction.Rules(0, 1_000, 1_000), 1_000, Pace.UNBOUNDED);
+                    rig.shard.batches(), P0, new Compaction.Rules(0, 1_000, 1_000, true), 1_000, Pace.UNBOUNDED);
             rig.time.advance(Duration.ofMinutes(1));
             while (compaction.run(rig.time.millis()).more()) {
                 // There is something left.

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Compaction and search of batches at and beyond the limits of the decoder. Earlier releases stored such batches. */
 class UndecodableBatchTest {
-    private static final Rules RULES = new Rules(0, 1_000, 1_000);
+    private static final Rules RULES = new Rules(0, 1_000, 1_000, true);
     private static final byte[] KEY = {1};
     private static final byte[] OTHER_KEY = {2};
 

@@ -29,10 +29,6 @@ public final class RewritePolicy {
      * @param runs as in {@link io.millrace.storage.index.FileRow}
      */
     record Candidate(int file, long bytes, long liveBytes, boolean mustGo, long runs) {
-        Candidate(int file, long bytes, long liveBytes) {
-            this(file, bytes, liveBytes, false, 0);
-        }
-
         boolean isDue() {
             return mustGo || liveBytes * 100 < bytes * LIVE_PERCENT;
         }

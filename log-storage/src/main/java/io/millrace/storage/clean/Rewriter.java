@@ -71,10 +71,6 @@ public final class Rewriter {
     private volatile int scatteredFiles;
     private volatile int damagedFiles;
 
-    Rewriter(SegmentMaintenance log, PartitionIndex index, SoundReads reads, RowChanges changes) {
-        this(log, index, reads, changes, new DeadBytes(log, index));
-    }
-
     /** @param dead reports which files must be removed in any case */
     public Rewriter(
             SegmentMaintenance log, PartitionIndex index, SoundReads reads, RowChanges changes, DeadBytes dead) {

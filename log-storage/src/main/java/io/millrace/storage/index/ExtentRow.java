@@ -93,11 +93,6 @@ public record ExtentRow(
         return new Extent(file, position, length);
     }
 
-    /** Returns the location of the facts of the batches; empty if there are none. */
-    public Extent facts() {
-        return new Extent(file, position + length, factsLength);
-    }
-
     /** Returns the bytes of the file that this row keeps live. */
     public int liveBytes() {
         return length + factsLength;

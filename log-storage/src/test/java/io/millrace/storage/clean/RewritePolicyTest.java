@@ -9,19 +9,19 @@ import org.junit.jupiter.api.Test;
 class RewritePolicyTest {
     @Test
     void aFileIsDueBelowSixtyPercent() {
-        assertThat(RewritePolicy.choose(List.of(new Candidate(1, 1000, 600)), 10_000))
+        assertThat(RewritePolicy.choose(List.of(new Candidate(1, 1000, 600, false, 0)), 10_000))
                 .isEmpty();
-        assertThat(RewritePolicy.choose(List.of(new Candidate(1, 1000, 599)), 10_000))
+        assertThat(RewritePolicy.choose(List.of(new Candidate(1, 1000, 599, false, 0)), 10_000))
                 .containsExactly(1);
     }
 
     @Test
     void thoseWithTheLeastComeFirstAsFarAsThereIsRoom() {
         List<Candidate> candidates = List.of(
-                new Candidate(1, 1000, 500),
-                new Candidate(2, 1000, 100),
-                new Candidate(3, 1000, 900),
-                new Candidate(4, 1000, 300));
+                new Candidate(1, 1000, 500, false, 0),
+                new Candidate(2, 1000, 100, false, 0),
+                new Candidate(3, 1000, 900, false, 0),
+                new Candidate(4, 1000, 300, false, 0));
         assertThat(RewritePolicy.choose(candidates, 900)).containsExactlyInAnyOrder(1, 2, 4);
         assertThat(RewritePolicy.choose(candidates, 400)).containsExactlyInAnyOrder(2, 4);
         assertThat(RewritePolicy.choose(candidates, 100)).containsExactly(2);
@@ -31,7 +31,7 @@ class RewritePolicyTest {
 
     @Test
     void largeFilesDoNotOverflow() {
-        assertThat(RewritePolicy.choose(List.of(new Candidate(1, 1L << 50, 1L << 49)), Long.MAX_VALUE))
+        assertThat(RewritePolicy.choose(List.of(new Candidate(1, 1L << 50, 1L << 49, false, 0)), Long.MAX_VALUE))
                 .containsExactly(1);
     }
 }

@@ -78,7 +78,7 @@ final class RewriteRig {
                 index.liveBytes().keySet(),
                 bytes -> {});
         cleaner = new DeadFileCleaner(log, index);
-        rewriter = new Rewriter(log, index, this::isSound, this::amend);
+        rewriter = new Rewriter(log, index, this::isSound, this::amend, new DeadBytes(log, index));
     }
 
     private boolean isSound(Rows rows, ExtentRow extent, ByteBuffer target) {

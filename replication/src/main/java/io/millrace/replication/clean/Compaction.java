@@ -42,12 +42,7 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
      * @param deleteRetentionMillis minimum time for which a tombstone is kept
      * @param joins whether small extents of different age may be joined; false if records expire
      */
-    public record Rules(long minLagMillis, long maxLagMillis, long deleteRetentionMillis, boolean joins) {
-        /** Settings of a topic whose records do not expire. */
-        public Rules(long minLagMillis, long maxLagMillis, long deleteRetentionMillis) {
-            this(minLagMillis, maxLagMillis, deleteRetentionMillis, true);
-        }
-    }
+    public record Rules(long minLagMillis, long maxLagMillis, long deleteRetentionMillis, boolean joins) {}
 
     /**
      * The result of a round.

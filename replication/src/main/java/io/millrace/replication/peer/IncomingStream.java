@@ -37,7 +37,6 @@ final class IncomingStream implements FrameReader.Sink {
 
     @Override
     public void payload(FrameHeader header, DirectPayload payload) {
-        counters.receivedFrames.increment();
         counters.receivedBytes.add(header.length());
         listener.pushed(broker, payload);
     }

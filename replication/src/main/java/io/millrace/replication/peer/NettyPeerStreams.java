@@ -184,9 +184,7 @@ public final class NettyPeerStreams implements PeerStreams {
             throw new IllegalArgumentException("payload " + id + " has an invalid size of " + length + " bytes");
         }
         PeerLink link = links.get(broker);
-        if (link == null) {
-            counters(broker).droppedUnconnected.increment();
-        } else {
+        if (link != null) {
             link.push(id, length, crc);
         }
     }

@@ -60,7 +60,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
         if (!queue.offer(new PushQueue.Push(id, length, crc))) {
             counters.droppedFull.increment();
         } else if (closed) {
-            counters.droppedUnconnected.add(queue.clear());
+            queue.clear();
         } else {
             wake();
         }
@@ -71,7 +71,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
             try {
                 channel.eventLoop().execute(this::drain);
             } catch (RejectedExecutionException e) {
-                counters.droppedUnconnected.add(queue.clear());
+                queue.clear();
             }
         }
     }
@@ -182,7 +182,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
     @Override
     public void closed() {
         closed = true;
-        counters.droppedUnconnected.add(queue.clear());
+        queue.clear();
         pulls.failAll("the connection was lost");
         onClosed.run();
     }

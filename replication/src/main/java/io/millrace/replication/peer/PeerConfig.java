@@ -20,11 +20,6 @@ public record PeerConfig(
         PeerTimes times,
         Wire wire) {
 
-    public PeerConfig(
-            UUID clusterId, int brokerId, int incarnation, String host, int port, PeerLimits limits, PeerTimes times) {
-        this(clusterId, brokerId, incarnation, host, port, limits, times, Wire.PLAIN);
-    }
-
     public PeerConfig(UUID clusterId, int brokerId, int incarnation, String host, int port, Wire wire) {
         this(clusterId, brokerId, incarnation, host, port, PeerLimits.standard(), PeerTimes.standard(), wire);
     }

@@ -120,9 +120,7 @@ final class PeerLink implements Greeting.Outcome {
 
     void push(PayloadId id, int length, int crc) {
         OutgoingStream current = stream;
-        if (current == null) {
-            counters.droppedUnconnected.increment();
-        } else {
+        if (current != null) {
             current.push(id, length, crc);
         }
     }

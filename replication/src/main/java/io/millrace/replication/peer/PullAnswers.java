@@ -39,7 +39,6 @@ final class PullAnswers {
     /** Enqueues a pull. If the queue is full, the pull gets no answer, and the peer retries. */
     void asked(FrameHeader pull) {
         if (waiting.size() >= limits.waitingPulls()) {
-            counters.servedDropped.increment();
             return;
         }
         waiting.add(pull);
@@ -111,7 +110,6 @@ final class PullAnswers {
         channel.write(PayloadBuffers.encoded(answer));
         channel.writeAndFlush(payload).addListener(sent -> {
             if (sent.isSuccess()) {
-                counters.servedFrames.increment();
                 counters.servedBytes.add(length);
             }
             ended(length);
@@ -119,7 +117,6 @@ final class PullAnswers {
     }
 
     private void none(FrameHeader pull) {
-        counters.servedNone.increment();
         channel.writeAndFlush(PayloadBuffers.encoded(pull.none()));
     }
 

@@ -41,10 +41,8 @@ final class PushQueue {
         return push;
     }
 
-    synchronized int clear() {
-        int count = pushes.size();
+    synchronized void clear() {
         pushes.clear();
         bytes = 0;
-        return count;
     }
 }

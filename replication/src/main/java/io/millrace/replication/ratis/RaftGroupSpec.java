@@ -31,12 +31,6 @@ public record RaftGroupSpec<R>(
         voters = List.copyOf(voters);
     }
 
-    /** Creates the specification of a replica with the incarnation of the broker. */
-    public RaftGroupSpec(
-            int shard, Path directory, FrameLog shardLog, ReplicatedMachine<R> machine, List<RaftVoter> voters) {
-        this(shard, 0, directory, shardLog, machine, voters);
-    }
-
     String peerId(RatisConfig config) {
         return incarnation == 0 ? config.peerId() : RaftVoter.peerId(config.brokerId(), incarnation);
     }

@@ -512,7 +512,6 @@ public final class Shard implements AutoCloseable {
         ReplicatedLog<EntryResult> driven = replicatedLog;
         AppliedMark applied = machine.applied();
         return new ShardStats(
-                applied.term(),
                 applied.raftIndex(),
                 index.durable().raftIndex(),
                 driven == null ? 0 : driven.firstIndex(),

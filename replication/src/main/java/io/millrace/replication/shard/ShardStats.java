@@ -19,7 +19,6 @@ package io.millrace.replication.shard;
  * @param damagedFiles mostly dead segment files that cannot be rewritten because of a damaged extent
  */
 public record ShardStats(
-        long appliedTerm,
         long appliedIndex,
         long durableIndex,
         long firstIndex,

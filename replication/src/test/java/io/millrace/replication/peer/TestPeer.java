@@ -1,5 +1,6 @@
 package io.millrace.replication.peer;
 
+import io.millrace.replication.net.Wire;
 import io.millrace.replication.peer.greeting.PeerAddress;
 import io.millrace.replication.peer.payload.LentPayload;
 import io.millrace.replication.peer.payload.PayloadId;
@@ -59,7 +60,7 @@ public final class TestPeer implements PeerListener, AutoCloseable {
     public TestPeer(int id, int incarnation, PeerLimits limits, PeerTimes times, int port) throws IOException {
         this.id = id;
         this.streams =
-                NettyPeerStreams.start(new PeerConfig(CLUSTER, id, incarnation, HOST, port, limits, times), this);
+                NettyPeerStreams.start(new PeerConfig(CLUSTER, id, incarnation, HOST, port, limits, times, Wire.PLAIN), this);
     }
 
     /**

@@ -96,7 +96,7 @@ class CatchUpTest {
         }
 
         private RaftGroupSpec<EntryResult> spec() {
-            return new RaftGroupSpec<>(SHARD, replica.paths.raft(), replica.log, replica.shard.machine(), initial);
+            return new RaftGroupSpec<>(SHARD, 0, replica.paths.raft(), replica.log, replica.shard.machine(), initial);
         }
 
         RaftDirectory raft() {

@@ -87,7 +87,7 @@ public final class TestRaftGroup implements AutoCloseable {
                             voter.host(),
                             voter.raftPort(),
                             System::nanoTime),
-                    List.of(new RaftGroupSpec<>(0, path.resolve("raft"), shardLog, machine, initial)),
+                    List.of(new RaftGroupSpec<>(0, 0, path.resolve("raft"), shardLog, machine, initial)),
                     exchange,
                     new RatisEvents() {
                         @Override
@@ -112,7 +112,7 @@ public final class TestRaftGroup implements AutoCloseable {
             }
             host.remove(0);
             reopened.incrementAndGet();
-            host.add(new RaftGroupSpec<>(0, path.resolve("raft"), shardLog, machine, initial));
+            host.add(new RaftGroupSpec<>(0, 0, path.resolve("raft"), shardLog, machine, initial));
         }
 
         private boolean exchangeIsOpen() {

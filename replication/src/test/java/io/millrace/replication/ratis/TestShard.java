@@ -54,7 +54,7 @@ public final class TestShard implements AutoCloseable {
     }
 
     private static RaftGroupSpec<Long> spec(int shard, Path directory, FileShardLog shardLog, ListMachine machine) {
-        return new RaftGroupSpec<>(shard, directory.resolve("raft"), shardLog, machine, List.of());
+        return new RaftGroupSpec<>(shard, 0, directory.resolve("raft"), shardLog, machine, List.of());
     }
 
     public static TestShard open(Path directory) throws IOException {

@@ -184,11 +184,6 @@ public final class FetchSession {
         return bytes > 0 && bytes >= query.minBytes();
     }
 
-    /** As {@link #read(int)}, with memory for a first batch of any size. */
-    public List<FetchAnswer> read() {
-        return read(Integer.MAX_VALUE).answers();
-    }
-
     /**
      * Reads the available records now; blocks for the disk. Reads the parts in order until the limit of bytes is
      * reached; the later ones get their status only. Returns nothing if the session was abandoned.

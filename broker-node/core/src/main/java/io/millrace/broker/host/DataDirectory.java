@@ -514,11 +514,6 @@ public final class DataDirectory implements AutoCloseable {
         identity = identity.in(joined);
     }
 
-    /** Returns the paths of a shard's files; the directory may not exist yet. */
-    public ShardPaths shard(int id) {
-        return ShardPaths.of(root, id);
-    }
-
     /** As {@link #shard}, with the paths for copies to and from other brokers. */
     ReplicaPaths replica(int id) {
         return new ReplicaPaths(root.resolve(SHARDS).resolve(Integer.toString(id)));

@@ -84,7 +84,7 @@ final class FetchSessionTest {
             fill(shard);
             bytesRead.set(0);
 
-            List<FetchAnswer> answers = session(shard).read();
+            List<FetchAnswer> answers = session(shard).read(Integer.MAX_VALUE).answers();
 
             assertThat(answers).hasSize(PARTITIONS).allMatch(FetchAnswer.Records.class::isInstance);
             List<FetchAnswer.Records> records =

@@ -73,6 +73,6 @@ final class FetchesTest {
         session.start(readable::incrementAndGet);
         assertThat(readable).hasValue(0);
         assertThat(fetches.waiting()).isZero();
-        assertThat(session.read()).isEmpty();
+        assertThat(session.read(Integer.MAX_VALUE).answers()).isEmpty();
     }
 }

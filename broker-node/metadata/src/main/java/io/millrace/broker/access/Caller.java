@@ -137,19 +137,8 @@ public record Caller(
     }
 
     /**
-     * Checks that the caller is an administrator, or that {@code isOwn}: it manages its own password or tokens.
-     *
-     * @throws io.millrace.error.FaultException NOT_AUTHORIZED
-     */
-    public void requireAdministrator(Operation operation, Resource resource, boolean isOwn) {
-        var unused = administer(operation, resource, isOwn);
-        if (operation.isChange()) {
-            report(operation, resource, Audit.Result.ALLOWED);
-        }
-    }
-
-    /**
-     * Checks as {@link #requireAdministrator} does, and returns the change, which the caller then runs.
+     * Checks that the caller is an administrator, or that {@code isOwn}: it manages its own password or tokens. Returns
+     * the change, which the caller then runs.
      *
      * @throws io.millrace.error.FaultException NOT_AUTHORIZED
      */

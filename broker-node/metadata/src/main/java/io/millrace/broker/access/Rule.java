@@ -131,13 +131,6 @@ public record Rule(
         return InetAddresses.isInetAddress(bare) ? InetAddresses.toAddrString(InetAddresses.forString(bare)) : text;
     }
 
-    boolean matches(Resource resource) {
-        return kind == resource.kind()
-                && (isPrefix
-                        ? resource.name().startsWith(name)
-                        : resource.name().equals(name));
-    }
-
     @Override
     public int compareTo(Rule other) {
         return ORDER.compare(this, other);

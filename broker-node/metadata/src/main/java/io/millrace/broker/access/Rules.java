@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * allows is refused, and DENY has precedence over ALLOW. Immutable and pure.
  */
 public final class Rules {
-    public static final Rules NONE = new Rules(List.of());
 
     private final Map<Scope, Map<String, List<Rule>>> byName = new HashMap<>();
     private final Map<Scope, TreeMap<String, List<Rule>>> byPrefix = new HashMap<>();

@@ -225,11 +225,6 @@ public record BrokerConfig(
             }
         }
 
-        /** Returns the value for a standalone broker. */
-        public static Peers none() {
-            return new Peers(List.of(), "127.0.0.1", "", 7072, 7073, 7074);
-        }
-
         /** Returns whether the broker is not a member of a cluster. */
         public boolean isStandalone() {
             return seeds.isEmpty();

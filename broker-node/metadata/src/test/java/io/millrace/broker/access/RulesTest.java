@@ -118,7 +118,10 @@ final class RulesTest {
         List<Rule> relevant = rules.stream()
                 .filter(rule -> subjects.contains(rule.subject()))
                 .filter(rule -> rule.address().equals("*") || rule.address().equals(ADDRESS))
-                .filter(rule -> rule.matches(resource))
+                .filter(rule -> rule.kind() == resource.kind())
+                .filter(rule -> rule.isPrefix()
+                        ? resource.name().startsWith(rule.name())
+                        : resource.name().equals(rule.name()))
                 .toList();
         if (relevant.stream()
                 .anyMatch(rule -> rule.effect() == Rule.Effect.DENY

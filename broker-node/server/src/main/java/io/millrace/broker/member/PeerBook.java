@@ -61,13 +61,6 @@ final class PeerBook {
         return all().get(broker);
     }
 
-    /** Returns the Raft address of a broker; null: unknown. */
-    @Nullable
-    RaftVoter voter(int broker) {
-        Peer peer = peer(broker);
-        return peer == null ? null : voter(peer);
-    }
-
     static RaftVoter voter(Peer peer) {
         return new RaftVoter(peer.broker(), peer.incarnation(), peer.host(), peer.raftPort());
     }
