@@ -5,13 +5,11 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Interruption;
 import io.millrace.cli.command.TerminalCommand;
 import io.millrace.cli.local.LocalCluster;
+import io.millrace.cli.local.ScratchDirectory;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -97,24 +95,8 @@ final class ClusterLocalCommand extends TerminalCommand {
             return cluster.run();
         } finally {
             if (data == null) {
-                clear(directory);
+                ScratchDirectory.delete(directory, terminal.err()::println);
             }
-        }
-    }
-
-    private void clear(Path directory) {
-        try (Stream<Path> files = Files.walk(directory)) {
-            files.sorted(Comparator.reverseOrder()).forEach(ClusterLocalCommand::delete);
-        } catch (IOException | UncheckedIOException e) {
-            terminal.err().println("millrace: failed to delete " + directory + " completely: " + e.getMessage());
-        }
-    }
-
-    private static void delete(Path file) {
-        try {
-            Files.deleteIfExists(file);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 }

@@ -1,14 +1,12 @@
 package io.millrace.cli.demo;
 
+import io.millrace.cli.local.ScratchDirectory;
 import io.millrace.cli.output.Figures;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Sets up and cleans up the demo: a temporary directory and the command of the broker. Nothing is left behind, unless
@@ -117,18 +115,6 @@ public record DemoSession(Demo.Console console, Setup setup) {
 
     private static void clear(DemoBroker broker, Path directory) {
         broker.abandon();
-        try (Stream<Path> files = Files.walk(directory)) {
-            files.sorted(Comparator.reverseOrder()).forEach(DemoSession::delete);
-        } catch (IOException | UncheckedIOException e) {
-            System.err.println("millrace: failed to delete " + directory + " completely: " + e.getMessage());
-        }
-    }
-
-    private static void delete(Path file) {
-        try {
-            Files.deleteIfExists(file);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        ScratchDirectory.delete(directory, System.err::println);
     }
 }

@@ -46,7 +46,7 @@ final class Encodings {
                 }
             }
         }
-        if (head.length < 4 && !isAll && hasZero(head)) {
+        if (head.length < 4 && !isAll && Packing.isBinary(head)) {
             return null;
         }
         return new Found(
@@ -54,15 +54,6 @@ final class Encodings {
                         ? StandardCharsets.UTF_16LE
                         : isUtf16(head, 0) ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_8,
                 0);
-    }
-
-    private static boolean hasZero(byte[] head) {
-        for (byte each : head) {
-            if (each == 0) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /**

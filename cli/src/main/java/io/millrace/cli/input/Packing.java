@@ -53,7 +53,7 @@ enum Packing {
         return true;
     }
 
-    private static boolean isBinary(byte[] head) {
+    static boolean isBinary(byte[] head) {
         for (byte each : head) {
             if (each == 0) {
                 return true;

@@ -59,8 +59,8 @@ public final class TestPeer implements PeerListener, AutoCloseable {
 
     public TestPeer(int id, int incarnation, PeerLimits limits, PeerTimes times, int port) throws IOException {
         this.id = id;
-        this.streams =
-                NettyPeerStreams.start(new PeerConfig(CLUSTER, id, incarnation, HOST, port, limits, times, Wire.PLAIN), this);
+        this.streams = NettyPeerStreams.start(
+                new PeerConfig(CLUSTER, id, incarnation, HOST, port, limits, times, Wire.PLAIN), this);
     }
 
     /**

@@ -323,7 +323,8 @@ public final class QueueWorker {
         void send() {
             for (int from = 0; from < messages.size(); from += MAX_SETTLEMENTS) {
                 List<LeasedMessage> some = messages.subList(from, Math.min(messages.size(), from + MAX_SETTLEMENTS));
-                session.settle(each(some, Kind.EXTEND), results -> session.execute(() -> answered(some, results)));
+                session.settle(
+                        each(some, Kind.EXTEND), null, results -> session.execute(() -> answered(some, results)));
             }
         }
 
@@ -384,7 +385,7 @@ public final class QueueWorker {
     /** @param earlier the backoff after earlier attempts; null: this is the first one */
     private void settle(List<Settling> wanted, IntConsumer done, @Nullable Retry earlier) {
         unanswered++;
-        session.settle(wanted, results -> session.execute(() -> answered(wanted, results, done, earlier)));
+        session.settle(wanted, null, results -> session.execute(() -> answered(wanted, results, done, earlier)));
     }
 
     private void answered(List<Settling> wanted, List<Settled> results, IntConsumer done, @Nullable Retry earlier) {

@@ -201,25 +201,16 @@ final class WorkerSessionProxy {
     }
 
     /** @param answer called on any thread */
-    void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {
+    /** @param received called on any thread, if another broker leads the queue and has the settlements */
+    void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
         QueueDispatch.Session open = session;
         if (open != null) {
-            open.settle(wanted, answer);
+            open.settle(wanted, open.isRemote() ? received : null, answer);
         } else {
             Fault fault = isOver
                     ? Fault.of(ErrorCode.UNKNOWN_QUEUE, "", "The queue was deleted, or the consumer was cancelled.")
                     : Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", "The queue currently has no leader. Try again.");
             answer.accept(Collections.nCopies(wanted.size(), Settled.failed(fault)));
-        }
-    }
-
-    /** @param received called on any thread, if another broker leads the queue and has the settlements */
-    void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
-        QueueDispatch.Session open = session;
-        if (open != null && open.isRemote()) {
-            open.settle(wanted, received, answer);
-        } else {
-            settle(wanted, answer);
         }
     }
 

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** A worker whose leader answers when the test says so. */
@@ -114,15 +115,12 @@ final class QueueWorkerTest {
         public void drain() {}
 
         @Override
-        public void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {
+        public void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
+            if (received != null) {
+                receipts.add(received);
+            }
             events.add(wanted.get(0).kind().name());
             requests.add(new Request(wanted, answer));
-        }
-
-        @Override
-        public void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
-            receipts.add(received);
-            settle(wanted, answer);
         }
 
         @Override

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** A worker follows the leader of its queue. */
@@ -121,7 +122,7 @@ final class WorkerSessionProxyTest {
         }
 
         @Override
-        public void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {}
+        public void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {}
 
         @Override
         public void left() {

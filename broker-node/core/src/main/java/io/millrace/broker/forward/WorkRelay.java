@@ -142,16 +142,8 @@ final class WorkRelay implements QueueDispatch.Session {
     }
 
     @Override
-    public void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {
-        settle(wanted, new Waiter(wanted.size(), null, answer));
-    }
-
-    @Override
-    public void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
-        settle(wanted, new Waiter(wanted.size(), received, answer));
-    }
-
-    private void settle(List<Settling> wanted, Waiter waiter) {
+    public void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
+        Waiter waiter = new Waiter(wanted.size(), received, answer);
         long id;
         lock.lock();
         try {

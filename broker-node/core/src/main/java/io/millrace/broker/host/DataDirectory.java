@@ -514,7 +514,7 @@ public final class DataDirectory implements AutoCloseable {
         identity = identity.in(joined);
     }
 
-    /** As {@link #shard}, with the paths for copies to and from other brokers. */
+    /** Returns the paths of a shard's files and of its copies to and from other brokers; they may not exist yet. */
     ReplicaPaths replica(int id) {
         return new ReplicaPaths(root.resolve(SHARDS).resolve(Integer.toString(id)));
     }

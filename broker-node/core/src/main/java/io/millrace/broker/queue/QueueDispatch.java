@@ -105,18 +105,12 @@ public final class QueueDispatch {
 
         void drain();
 
-        /** @param answer called with the results, in order, on the queues' thread */
-        void settle(List<Settling> wanted, Consumer<List<Settled>> answer);
-
         /**
-         * Settles messages in the same way.
-         *
          * @param received called before the answer if the leader writes all the settlements, and does not need this
-         *     session for that any more; a leader of an earlier release does not report it
+         *     session for that any more; a leader of an earlier release does not report it. Null: no receipt is wanted
+         * @param answer called with the results, in order, on the queues' thread
          */
-        default void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
-            settle(wanted, answer);
-        }
+        void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer);
 
         /** Whether the leader is another process. */
         default boolean isRemote() {
@@ -280,19 +274,12 @@ public final class QueueDispatch {
     private void changed(UUID queue, @Nullable Topic topic) {
         LiveQueue known = live.get(queue);
         if (known != null) {
-            known.changed(topic == null ? null : find(topic, queue));
+            known.changed(topic == null ? null : topic.queueWithId(queue));
             known.follow();
             if (known.isIdle()) {
                 live.remove(queue);
             }
         }
-    }
-
-    private static @Nullable QueueEntry find(Topic topic, UUID queue) {
-        return topic.queues().values().stream()
-                .filter(entry -> entry.id().equals(queue))
-                .findAny()
-                .orElse(null);
     }
 
     /** Activates queues that have limits, with or without workers. */

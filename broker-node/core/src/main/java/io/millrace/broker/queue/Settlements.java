@@ -43,7 +43,7 @@ final class Settlements {
         Job job = lease.job();
         Worker holder = lease.holder();
         if (holder == null || (holder.isBound() && !holder.isConnected())) {
-            return of(Kind.LOSE, job.offset(), lease.attempt(), 0, "", job.facts());
+            return undelivered(lease);
         }
         return of(
                 Kind.EXPIRE,

@@ -87,14 +87,9 @@ final class WorkerSession implements QueueDispatch.Session {
     }
 
     @Override
-    public void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {
-        run((joined, known) -> joined.settle(known, wanted, answer));
-    }
-
-    @Override
-    public void settle(List<Settling> wanted, Runnable received, Consumer<List<Settled>> answer) {
+    public void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
         run((joined, known) -> {
-            if (wanted.stream().allMatch(joined::accepts)) {
+            if (received != null && wanted.stream().allMatch(joined::accepts)) {
                 received.run();
             }
             joined.settle(known, wanted, answer);

@@ -215,7 +215,7 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
                     .build();
             worker.settle(wanted, () -> reply(receipt), answer);
         } else {
-            worker.settle(wanted, answer);
+            worker.settle(wanted, null, answer);
         }
     }
 

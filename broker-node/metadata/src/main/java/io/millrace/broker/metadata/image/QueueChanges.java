@@ -7,7 +7,6 @@ import io.millrace.error.Fault;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /** Changes the queues in a {@link ClusterImage}. Pure; changes are idempotent. */
 public final class QueueChanges {
@@ -69,7 +68,7 @@ public final class QueueChanges {
     /** Deletes a topic with its only queue. The leader of the partition's shard deletes the partition. */
     public static Outcome drop(ClusterImage image, UUID topicId, UUID queue) {
         Topic topic = image.topic(topicId);
-        QueueEntry known = topic == null ? null : find(topic, queue);
+        QueueEntry known = topic == null ? null : topic.queueWithId(queue);
         if (topic == null || known == null) {
             return new Outcome.Unchanged();
         }
@@ -91,7 +90,7 @@ public final class QueueChanges {
 
     public static Outcome remove(ClusterImage image, UUID topicId, UUID queue) {
         Topic topic = image.topic(topicId);
-        QueueEntry known = topic == null ? null : find(topic, queue);
+        QueueEntry known = topic == null ? null : topic.queueWithId(queue);
         if (topic == null || known == null) {
             return new Outcome.Unchanged();
         }
@@ -99,13 +98,6 @@ public final class QueueChanges {
         next.remove(known.name());
         return Outcome.changed(ExchangeChanges.withoutQueue(
                 image.withTopic(topic.withQueues(next)), topic.namespace().qualify(known.name())));
-    }
-
-    private static @Nullable QueueEntry find(Topic topic, UUID queue) {
-        return topic.queues().values().stream()
-                .filter(one -> one.id().equals(queue))
-                .findAny()
-                .orElse(null);
     }
 
     private static Outcome refused(ErrorCode code, String queue, String message) {

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A topic. Immutable.
@@ -88,6 +89,13 @@ public record Topic(
 
     public QualifiedName qualifiedName() {
         return namespace.qualify(name);
+    }
+
+    public @Nullable QueueEntry queueWithId(UUID queue) {
+        return queues.values().stream()
+                .filter(one -> one.id().equals(queue))
+                .findAny()
+                .orElse(null);
     }
 
     public Topic withState(State next) {
