@@ -102,12 +102,6 @@ public final class ProducerLoad implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        try {
-            for (Thread thread : threads) {
-                thread.join(2 * LAST_ACKS.toMillis());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        threads.forEach(thread -> Threads.join(thread, 2 * LAST_ACKS.toMillis()));
     }
 }

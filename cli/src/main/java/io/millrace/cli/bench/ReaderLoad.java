@@ -120,12 +120,6 @@ public final class ReaderLoad implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        try {
-            for (Thread thread : threads) {
-                thread.join(10 * POLL.toMillis());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        threads.forEach(thread -> Threads.join(thread, 10 * POLL.toMillis()));
     }
 }

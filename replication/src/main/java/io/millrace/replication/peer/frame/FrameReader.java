@@ -18,9 +18,8 @@ import org.jspecify.annotations.Nullable;
  * ({@link LandingAllocator}), and the CRC is computed incrementally. If the budget has no room for a payload, the
  * socket is not read until there is room.
  */
-@SuppressWarnings("FutureReturnValueIgnored")
-public // a failure closes the channel, and its handlers are notified
-final class FrameReader extends ChannelInboundHandlerAdapter {
+@SuppressWarnings("FutureReturnValueIgnored") // a failure closes the channel, and its handlers are notified
+public final class FrameReader extends ChannelInboundHandlerAdapter {
     /** Receives the frames, on the event loop. */
     public interface Sink {
         /** Returns whether to receive the payload of this frame; otherwise its bytes are skipped. */

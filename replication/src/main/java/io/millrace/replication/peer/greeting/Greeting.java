@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The connecting side of the handshake. Owned by the event loop. It sends a {@link Hello}, waits for the
  * {@link HelloAnswer}, and passes the connection on. It sends nothing else before the peer has accepted the stream.
  */
-@SuppressWarnings("FutureReturnValueIgnored")
-public // a failure closes the channel, and its handlers are notified
-final class Greeting extends ChannelInboundHandlerAdapter {
+@SuppressWarnings("FutureReturnValueIgnored") // a failure closes the channel, and its handlers are notified
+public final class Greeting extends ChannelInboundHandlerAdapter {
     /** Receives the result, on the event loop. */
     public interface Outcome {
         /** The peer accepted the stream. The method adds the frame handlers to the end of the pipeline. */

@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The accepting side of the handshake. Owned by the event loop. It waits for a {@link Hello}, lets the host check it,
  * answers, and passes the connection on.
  */
-@SuppressWarnings("FutureReturnValueIgnored")
-public // a failure closes the channel, and its handlers are notified
-final class Reception extends ChannelInboundHandlerAdapter {
+@SuppressWarnings("FutureReturnValueIgnored") // a failure closes the channel, and its handlers are notified
+public final class Reception extends ChannelInboundHandlerAdapter {
     /** Decides about greetings, on the event loop. */
     public interface Host {
         /** Accepts the greeting, or throws the reason for the rejection. */
