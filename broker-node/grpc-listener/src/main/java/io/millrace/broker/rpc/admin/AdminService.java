@@ -548,7 +548,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                         .setLag(Math.max(0, description.getAppliedIndex() - replica.appliedIndex()))
                         .setProblem(replica.quarantined());
             } else if (view.isComplete()) {
-                one.setProblem("not responding");
+                one.setProblem("does not answer");
             }
             description.addReplicas(one);
         }
