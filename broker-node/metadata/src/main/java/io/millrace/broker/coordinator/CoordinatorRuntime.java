@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs a {@link Coordinator} on one thread, and makes its state follow leadership. It loads a shard when this broker
@@ -72,23 +73,25 @@ public final class CoordinatorRuntime {
         for (Shard shard : shards.open()) {
             LeaderTerm term = LeaderTerm.of(shard);
             if (term != null && terms.putIfAbsent(shard.id(), term) == null) {
-                load(term);
+                load(term, Level.WARN);
             }
         }
     }
 
-    private void load(LeaderTerm term) {
+    /** @param level of the log line for a failure; only the first failure of a term is a warning */
+    private void load(LeaderTerm term, Level level) {
         CompletableFuture<?> loaded = CompletableFuture.completedFuture(term).thenCompose(coordinator::load);
         thread.whenComplete(loaded, (done, failure) -> {
             if (failure != null && term.isCurrent()) {
-                LOG.warn(
-                        "Failed to load the {} of shard {}; will retry: {}",
-                        name,
-                        term.shard().id(),
-                        failure.getMessage());
+                LOG.atLevel(level)
+                        .log(
+                                "Failed to load the {} of shard {}; will retry: {}",
+                                name,
+                                term.shard().id(),
+                                failure.getMessage());
                 thread.after(RETRY_NANOS, () -> {
                     if (term.isCurrent()) {
-                        load(term);
+                        load(term, Level.DEBUG);
                     }
                 });
             }
