@@ -320,7 +320,10 @@ public final class ReplicaCopies implements AutoCloseable {
         try {
             var unused = shards.incoming(shard).deleteReplaced(given(shard));
         } catch (StorageException e) {
-            LOG.warn("Failed to delete the files that a copy of shard {} replaced: {}", shard, e.getMessage());
+            LOG.warn(
+                    "Failed to delete the old files of shard {} after replacing them with a copy from another broker: {}",
+                    shard,
+                    e.getMessage());
         }
     }
 

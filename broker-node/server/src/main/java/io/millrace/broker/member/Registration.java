@@ -129,7 +129,9 @@ final class Registration implements AutoCloseable {
         }
         checkFormats(metadata.brokers().register(entry));
         if (old != null) {
-            LOG.warn("Broker {} rejoined with a new data directory; its previous replicas are removed", entry.id());
+            LOG.warn(
+                    "Broker {} rejoined with a new data directory; removing it from its previous replica sets",
+                    entry.id());
         }
         outcome.complete(Optional.empty());
     }

@@ -60,7 +60,8 @@ final class ForwardedWork extends DeliveryStream implements StreamRelay.Back<Wor
                 relay = others.work(broker, this);
             }
             if (request.hasReserved()) {
-                throw Errors.invalid("", "The request type 'reserved' is not allowed on a forwarded Work stream.")
+                throw Errors.invalid(
+                                "", "Clients must not send a Reserved message; only brokers send it to each other.")
                         .asException();
             }
             isPaused.set(true);

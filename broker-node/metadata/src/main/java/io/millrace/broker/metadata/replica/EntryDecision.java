@@ -54,9 +54,9 @@ final class EntryDecision {
         MetadataEntry entry = parsed.message();
         String misunderstood = EntryCheck.misunderstood(parsed);
         if (misunderstood != null && image.formats() > Formats.NEWEST) {
-            throw new IllegalStateException("metadata: an entry needs formats " + image.formats()
-                    + ", but this broker supports formats up to " + Formats.NEWEST + " (" + misunderstood
-                    + "); upgrade the broker");
+            throw new IllegalStateException("A metadata log entry requires format version " + image.formats()
+                    + ", but this broker supports only versions up to " + Formats.NEWEST
+                    + ". Upgrade the broker. Cause: " + misunderstood);
         }
         ClusterImage next = image;
         List<Outcome> outcomes = new ArrayList<>();

@@ -187,7 +187,7 @@ final class EntryDecisionTest {
         byte[] unknown = MetadataEntry.newBuilder().setFormat(1).build().toByteArray();
         assertThatIllegalStateException()
                 .isThrownBy(() -> EntryDecision.decide(newer, unknown))
-                .withMessageContaining("upgrade the broker");
+                .withMessageContaining("Upgrade the broker");
     }
 
     @Test
