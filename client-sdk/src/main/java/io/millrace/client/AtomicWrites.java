@@ -4,9 +4,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.NumberedCalls;
 import io.millrace.client.transport.Unary;
+import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
@@ -90,12 +90,11 @@ final class AtomicWrites {
         }
         names.giveBack(numbered);
         if (response.getResultsCount() != records.size()) {
-            throw Fault.unknown(
-                            ErrorCode.INTERNAL,
-                            "topic/" + at,
-                            "the broker returned " + response.getResultsCount() + " results for " + records.size()
-                                    + " records")
-                    .asException();
+            throw Faults.unknown(
+                    ErrorCode.INTERNAL,
+                    "topic/" + at,
+                    "the broker returned " + response.getResultsCount() + " results for " + records.size()
+                            + " records");
         }
         List<RecordMetadata> stored = new ArrayList<>();
         for (int i = 0; i < records.size(); i++) {

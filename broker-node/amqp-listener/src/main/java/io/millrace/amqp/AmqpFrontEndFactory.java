@@ -16,8 +16,8 @@ import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -136,13 +136,12 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
             return List.of(new OpenPort("amqp", host, port));
         }
         if (wanted.isRequired()) {
-            throw Fault.of(
-                            ErrorCode.PORT_IN_USE,
-                            "port/" + wanted.number(),
-                            "Cannot listen for AMQP clients on " + host + ":" + wanted.number()
-                                    + ". Stop the process that uses the port, or set amqp.port (--amqp-port) to another"
-                                    + " port, to 0 for any free port, or to -1 to disable AMQP.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.PORT_IN_USE,
+                    "port/" + wanted.number(),
+                    "Cannot listen for AMQP clients on " + host + ":" + wanted.number()
+                            + ". Stop the process that uses the port, or set amqp.port (--amqp-port) to another"
+                            + " port, to 0 for any free port, or to -1 to disable AMQP.");
         }
         LOG.warn(
                 "Port {} is in use, so the AMQP listener is disabled. Set amqp.port (--amqp-port) to"

@@ -4,6 +4,7 @@ import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.Connection;
 import io.millrace.client.transport.Connections;
 import io.millrace.client.transport.Unary;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -296,11 +297,10 @@ public final class ClusterView {
             image = topics.compute(
                     topic, (name, before) -> TopicImage.of(description, brokers, before, nanos.getAsLong()));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.INTERNAL,
-                            "topic/" + topic,
-                            "the broker returned inconsistent topic metadata: " + e.getMessage()),
+            throw Faults.failed(
+                    ErrorCode.INTERNAL,
+                    "topic/" + topic,
+                    "the broker returned inconsistent topic metadata: " + e.getMessage(),
                     e);
         }
         LOG.debug("Leaders of topic {}: {}", topic, image.leaders());

@@ -2,6 +2,7 @@ package io.millrace.client.cluster;
 
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.Unary;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -58,12 +59,10 @@ public record PartitionCalls(ClusterView cluster) {
                 R response = cluster.rpc().call(unary, request.apply(asked), each.getKey(), cluster.left(deadline));
                 List<S> answers = results.apply(response);
                 if (answers.size() != asked.size()) {
-                    throw Fault.unknown(
-                                    ErrorCode.INTERNAL,
-                                    "broker/" + each.getKey(),
-                                    "the broker returned " + answers.size() + " results for " + asked.size()
-                                            + " partitions")
-                            .asException();
+                    throw Faults.unknown(
+                            ErrorCode.INTERNAL,
+                            "broker/" + each.getKey(),
+                            "the broker returned " + answers.size() + " results for " + asked.size() + " partitions");
                 }
                 for (int i = 0; i < asked.size(); i++) {
                     P part = asked.get(i);

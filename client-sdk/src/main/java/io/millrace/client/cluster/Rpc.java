@@ -5,6 +5,7 @@ import io.millrace.client.transport.Connection;
 import io.millrace.client.transport.Connections;
 import io.millrace.client.transport.ServerStream;
 import io.millrace.client.transport.Unary;
+import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -157,7 +158,7 @@ public final class Rpc {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(Fault.of(ErrorCode.CANCELLED, "", "interrupted while waiting to retry"), e);
+            throw Faults.failed(ErrorCode.CANCELLED, "", "interrupted while waiting to retry", e);
         } finally {
             pauseLock.unlock();
         }

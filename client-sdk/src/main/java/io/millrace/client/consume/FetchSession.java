@@ -3,6 +3,7 @@ package io.millrace.client.consume;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.TalkStream;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -293,8 +294,7 @@ public final class FetchSession implements AutoCloseable {
                 }
                 throwFailure();
                 if (closed) {
-                    throw Fault.of(ErrorCode.CANCELLED, "consumer", "the consumer is closed")
-                            .asException();
+                    throw Faults.failed(ErrorCode.CANCELLED, "consumer", "the consumer is closed");
                 }
                 long now = nanos.getAsLong();
                 throwLastingTrouble(now);
@@ -311,8 +311,7 @@ public final class FetchSession implements AutoCloseable {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(
-                    Fault.of(ErrorCode.CANCELLED, "consumer", "interrupted while waiting for records"), e);
+            throw Faults.failed(ErrorCode.CANCELLED, "consumer", "interrupted while waiting for records", e);
         } finally {
             lock.unlock();
         }

@@ -1,6 +1,7 @@
 package io.millrace.client.produce;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -56,11 +57,8 @@ final class BufferBudget {
             waiting.incrementAndGet();
             while (!tryTake(bytes)) {
                 if (closed) {
-                    throw Fault.of(
-                                    ErrorCode.CANCELLED,
-                                    "producer",
-                                    "the producer was closed while waiting for buffer space")
-                            .asException();
+                    throw Faults.failed(
+                            ErrorCode.CANCELLED, "producer", "the producer was closed while waiting for buffer space");
                 }
                 long left = deadline - nanos.getAsLong();
                 if (left <= 0) {
@@ -74,8 +72,7 @@ final class BufferBudget {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(
-                    Fault.of(ErrorCode.CANCELLED, "producer", "interrupted while waiting for buffer space"), e);
+            throw Faults.failed(ErrorCode.CANCELLED, "producer", "interrupted while waiting for buffer space", e);
         } finally {
             waiting.decrementAndGet();
             lock.unlock();
@@ -83,12 +80,11 @@ final class BufferBudget {
     }
 
     private FaultException full(String message, long wanted) {
-        return Fault.of(
-                        ErrorCode.OVERLOADED,
-                        "producer",
-                        "the producer's buffer is full: " + message,
-                        new Fault.LimitHit("buffer.bytes", capacity, wanted))
-                .asException();
+        return Faults.failed(
+                ErrorCode.OVERLOADED,
+                "producer",
+                "the producer's buffer is full: " + message,
+                new Fault.LimitHit("buffer.bytes", capacity, wanted));
     }
 
     /** Reserves memory even beyond the limit. Threads that wait for memory then wait until this is released. */

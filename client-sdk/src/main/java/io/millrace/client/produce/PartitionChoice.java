@@ -1,8 +1,8 @@
 package io.millrace.client.produce;
 
 import io.millrace.client.cluster.TopicImage;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
@@ -35,12 +35,10 @@ final class PartitionChoice {
             TopicQueues queues, TopicImage image, int partition, byte @Nullable [] key, List<RecordHeader> headers) {
         if (partition >= 0) {
             if (!image.hasPartition(partition)) {
-                throw Fault.of(
-                                ErrorCode.UNKNOWN_PARTITION,
-                                "topic/" + image.name() + "/" + partition,
-                                "the partition does not exist; the topic has partitions 0 to "
-                                        + (image.partitionCount() - 1))
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.UNKNOWN_PARTITION,
+                        "topic/" + image.name() + "/" + partition,
+                        "the partition does not exist; the topic has partitions 0 to " + (image.partitionCount() - 1));
             }
             return partition;
         }
@@ -50,11 +48,9 @@ final class PartitionChoice {
             return byKey;
         }
         if (image.placement() == Placement.CLIENT) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            "topic/" + image.name(),
-                            "the topic's placement is CLIENT, so each record must specify a partition")
-                    .asException();
+            throw Faults.invalid(
+                    "topic/" + image.name(),
+                    "the topic's placement is CLIENT, so each record must specify a partition");
         }
         return queues.chooseWithoutKey(image.partitionCount());
     }

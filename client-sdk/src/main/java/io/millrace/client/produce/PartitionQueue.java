@@ -1,8 +1,8 @@
 package io.millrace.client.produce;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.record.RecordHeader;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -93,8 +93,7 @@ final class PartitionQueue {
         try {
             if (closed) {
                 batches.giveBack(credit);
-                throw Fault.of(ErrorCode.CANCELLED, "producer", "the producer is closed")
-                        .asException();
+                throw Faults.failed(ErrorCode.CANCELLED, "producer", "the producer is closed");
             }
             boolean filled = closeIfTooSmall(recordBytes);
             OutboundBatch into = open;

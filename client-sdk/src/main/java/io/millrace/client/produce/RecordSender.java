@@ -2,6 +2,7 @@ package io.millrace.client.produce;
 
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.TopicImage;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -234,25 +235,23 @@ public final class RecordSender {
                 BatchBuilder.maxRecordBytes(key == null ? -1 : key.length, value == null ? -1 : value.length, headers);
         long whole = bytes + BatchHeader.SIZE;
         if (whole > settings.maxBatchBytes()) {
-            throw Fault.of(
-                            ErrorCode.BATCH_TOO_LARGE,
-                            "topic/" + topic,
-                            "the record is too large: its batch would have " + whole + " bytes; the limit is "
-                                    + settings.maxBatchBytes(),
-                            new Fault.LimitHit("max.batch.bytes", settings.maxBatchBytes(), whole))
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.BATCH_TOO_LARGE,
+                    "topic/" + topic,
+                    "the record is too large: its batch would have " + whole + " bytes; the limit is "
+                            + settings.maxBatchBytes(),
+                    new Fault.LimitHit("max.batch.bytes", settings.maxBatchBytes(), whole));
         }
         return (int) bytes;
     }
 
     private void waitForRoom(int bytes) {
         if (Thread.currentThread() == thread) {
-            throw Fault.of(
-                            ErrorCode.OVERLOADED,
-                            "producer",
-                            "the producer's buffer is full, and send cannot block in a callback because that would"
-                                    + " deadlock")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    "producer",
+                    "the producer's buffer is full, and send cannot block in a callback because that would"
+                            + " deadlock");
         }
         mailbox.wake();
         batches.takeRoom(bytes, settings.maxBlockNanos());
@@ -297,9 +296,8 @@ public final class RecordSender {
         }
         // Each batch ends with its delivery timeout at the latest; the additional time is for slow callbacks.
         if (!await(settings.deliveryNanos() + TimeUnit.SECONDS.toNanos(30))) {
-            throw Fault.unknown(
-                            ErrorCode.INTERNAL, "producer", "some batches are still pending after the delivery timeout")
-                    .asException();
+            throw Faults.unknown(
+                    ErrorCode.INTERNAL, "producer", "some batches are still pending after the delivery timeout");
         }
     }
 
@@ -313,8 +311,7 @@ public final class RecordSender {
             return gate.await(timeoutNanos) && (!someWaited || gate.await(deadline - nanos.getAsLong()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(
-                    Fault.of(ErrorCode.CANCELLED, "producer", "interrupted while waiting for acknowledgements"), e);
+            throw Faults.failed(ErrorCode.CANCELLED, "producer", "interrupted while waiting for acknowledgements", e);
         }
     }
 

@@ -15,6 +15,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -187,12 +188,11 @@ public final class Connection {
             managed.notifyWhenStateChanged(state, changed::countDown);
             try {
                 if (!changed.await(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
-                    throw Fault.of(ErrorCode.DEADLINE_EXCEEDED, resource(), "timed out while connecting")
-                            .asException();
+                    throw Faults.failed(ErrorCode.DEADLINE_EXCEEDED, resource(), "timed out while connecting");
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new FaultException(Fault.of(ErrorCode.CANCELLED, resource(), "interrupted while connecting"), e);
+                throw Faults.failed(ErrorCode.CANCELLED, resource(), "interrupted while connecting", e);
             }
             state = managed.getState(true);
         }

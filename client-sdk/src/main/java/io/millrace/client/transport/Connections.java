@@ -3,8 +3,8 @@ package io.millrace.client.transport;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
@@ -101,7 +101,7 @@ public final class Connections implements AutoCloseable {
         lock.lock();
         try {
             if (closed) {
-                throw Fault.of(ErrorCode.CANCELLED, "", "the client is closed").asException();
+                throw Faults.failed(ErrorCode.CANCELLED, "", "the client is closed");
             }
             return open.computeIfAbsent(address, each -> new Connection(each, dial(each), settings, login));
         } finally {

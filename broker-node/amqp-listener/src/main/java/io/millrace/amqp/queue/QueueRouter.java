@@ -21,6 +21,7 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -198,11 +199,7 @@ public final class QueueRouter {
 
     private static RemoteQueues.Status requireLed(AmqpQueue queue, RemoteQueues.Status status) {
         if (status.reason() == QueueReason.LED_ELSEWHERE) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            queue.entry().resource(),
-                            "The queue currently has no leader. Try again.")
-                    .asException();
+            throw Faults.unavailable(queue.entry().resource(), "The queue currently has no leader. Try again.");
         }
         return status;
     }
@@ -281,8 +278,7 @@ public final class QueueRouter {
     }
 
     private static FaultException deleted(AmqpQueue queue) {
-        return Fault.of(ErrorCode.UNKNOWN_QUEUE, queue.entry().resource(), "The queue was deleted.")
-                .asException();
+        return Faults.failed(ErrorCode.UNKNOWN_QUEUE, queue.entry().resource(), "The queue was deleted.");
     }
 
     /** Ends all calls to other brokers. */

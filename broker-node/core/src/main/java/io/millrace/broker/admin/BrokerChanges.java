@@ -13,8 +13,8 @@ import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.placement.Move;
 import io.millrace.broker.placement.Spread;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,12 +60,11 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
         member(broker);
         SortedSet<Integer> homeless = Spread.homeless(metadata.image(), broker);
         if (!homeless.isEmpty()) {
-            throw Fault.of(
-                            ErrorCode.REPLICATION_UNSUPPORTED,
-                            resource(broker),
-                            "No other broker can receive the replicas of shards " + homeless
-                                    + ": every other broker already has a replica of them or is drained. Start another broker first.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.REPLICATION_UNSUPPORTED,
+                    resource(broker),
+                    "No other broker can receive the replicas of shards " + homeless
+                            + ": every other broker already has a replica of them or is drained. Start another broker first.");
         }
         ClusterImage image = metadata.brokers().setState(broker, BrokerEntry.State.DRAINING);
         return place(image, Spread.awayFromDraining(image));
@@ -82,11 +81,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
         member(broker);
         BrokerEntry next = member(successor);
         if (broker == successor || next.state() != BrokerEntry.State.ACTIVE) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            resource(successor),
-                            "The replacement must be a different broker that is active.")
-                    .asException();
+            throw Faults.invalid(resource(successor), "The replacement must be a different broker that is active.");
         }
         List<Move> moves =
                 new ArrayList<>(place(metadata.image(), Spread.replace(metadata.image(), broker, successor)));
@@ -139,13 +134,11 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
         Formats.require(Formats.SECOND, metadata.image(), "Revoking certificates");
         BrokerStatus status = health.look().brokers().get(broker);
         if (status != null && status.certificateBeginMillis() < sinceMillis) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            resource(broker),
-                            "Broker " + broker
-                                    + " still uses a certificate that would be revoked. Copy the new certificate to its machine, wait"
-                                    + " 10 seconds, and try again.")
-                    .asException();
+            throw Faults.invalid(
+                    resource(broker),
+                    "Broker " + broker
+                            + " still uses a certificate that would be revoked. Copy the new certificate to its machine, wait"
+                            + " 10 seconds, and try again.");
         }
         metadata.brokers().revokeCertificates(broker, sinceMillis);
     }
@@ -173,18 +166,16 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
         }
         for (int shard : metadata.image().shards().keySet()) {
             if (!clear.contains(shard)) {
-                throw Fault.of(
-                                ErrorCode.SHARD_UNAVAILABLE,
-                                "shard/" + shard,
-                                "The shard has no leader to confirm that broker " + broker
-                                        + " holds no replica of it. Try again.")
-                        .asException();
+                throw Faults.unavailable(
+                        "shard/" + shard,
+                        "The shard has no leader to confirm that broker " + broker
+                                + " holds no replica of it. Try again.");
             }
         }
     }
 
     private static io.millrace.error.FaultException notEmpty(int broker, String why) {
-        return Fault.of(ErrorCode.BROKER_NOT_EMPTY, resource(broker), why).asException();
+        return Faults.failed(ErrorCode.BROKER_NOT_EMPTY, resource(broker), why);
     }
 
     private List<Move> place(ClusterImage before, Map<Integer, List<Integer>> placement) {
@@ -206,12 +197,11 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
     private BrokerEntry known(int broker) {
         BrokerEntry entry = metadata.image().brokers().get(broker);
         if (entry == null) {
-            throw Fault.of(
-                            ErrorCode.UNKNOWN_BROKER,
-                            resource(broker),
-                            "Broker " + broker
-                                    + " is not in the cluster. Start it with the cluster.seeds of this cluster, and it joins automatically.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_BROKER,
+                    resource(broker),
+                    "Broker " + broker
+                            + " is not in the cluster. Start it with the cluster.seeds of this cluster, and it joins automatically.");
         }
         return entry;
     }
@@ -219,14 +209,11 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
     private BrokerEntry member(int broker) {
         BrokerEntry entry = known(broker);
         if (entry.state() == BrokerEntry.State.REMOVED || entry.peer() == null) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            resource(broker),
-                            entry.peer() == null
-                                    ? "The broker is standalone."
-                                    : "Broker " + broker
-                                            + " was removed from the cluster, and its ID cannot be reused.")
-                    .asException();
+            throw Faults.invalid(
+                    resource(broker),
+                    entry.peer() == null
+                            ? "The broker is standalone."
+                            : "Broker " + broker + " was removed from the cluster, and its ID cannot be reused.");
         }
         return entry;
     }

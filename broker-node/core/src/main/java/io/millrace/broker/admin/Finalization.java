@@ -8,8 +8,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import java.util.Map;
 
 /**
@@ -42,13 +41,11 @@ public record Finalization(MetadataShard metadata, ClusterHealth health) {
                 continue;
             }
             if (status == null) {
-                throw Fault.of(
-                                ErrorCode.INVALID_REQUEST,
-                                "broker/" + broker.id(),
-                                "Broker " + broker.id()
-                                        + " is not responding and may be running an older release. Start it, or remove it from the cluster"
-                                        + " first.")
-                        .asException();
+                throw Faults.invalid(
+                        "broker/" + broker.id(),
+                        "Broker " + broker.id()
+                                + " is not responding and may be running an older release. Start it, or remove it from the cluster"
+                                + " first.");
             }
             common = Math.min(common, status.build().formats());
         }

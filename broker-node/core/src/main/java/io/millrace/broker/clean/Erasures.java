@@ -11,8 +11,8 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.EraseStepRequest;
 import io.millrace.internal.v1.EraseStepResponse;
@@ -158,11 +158,10 @@ public record Erasures(
 
     private static void checkNotCancelled(Topic topic, Listener listener) {
         if (listener.isCancelled()) {
-            throw Fault.unknown(
-                            ErrorCode.CANCELLED,
-                            topic.resource(),
-                            "The erasure was interrupted. Records that were already erased remain erased; run it again to erase the rest.")
-                    .asException();
+            throw Faults.unknown(
+                    ErrorCode.CANCELLED,
+                    topic.resource(),
+                    "The erasure was interrupted. Records that were already erased remain erased; run it again to erase the rest.");
         }
     }
 
@@ -302,10 +301,8 @@ public record Erasures(
                 listener.awaitCancellation(ROUND_INTERVAL);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new FaultException(
-                        Fault.unknown(
-                                ErrorCode.CANCELLED, topic.resource(), "Interrupted while waiting for the replicas."),
-                        e);
+                throw Faults.unknown(
+                        ErrorCode.CANCELLED, topic.resource(), "Interrupted while waiting for the replicas.", e);
             }
         }
     }

@@ -5,6 +5,7 @@ import io.millrace.broker.host.RatePace;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.EraseStepRequest;
@@ -59,20 +60,15 @@ public record OwnErasures(OpenShards shards, LongSupplier nanos) {
         }
         PartitionStatus status = shard.partition(id);
         if (status == null) {
-            throw Fault.of(
-                            ErrorCode.UNKNOWN_PARTITION,
-                            "partition/" + id,
-                            "The partition does not exist in this shard.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_PARTITION, "partition/" + id, "The partition does not exist in this shard.");
         }
         if (target.key() == null && (target.offset() < 0 || target.offset() >= status.logEnd())) {
-            throw Fault.of(
-                            ErrorCode.OFFSET_OUT_OF_RANGE,
-                            "partition/" + id,
-                            "Offset " + target.offset() + " is out of range: the log end offset is " + status.logEnd()
-                                    + ".",
-                            new Fault.OffsetRange(status.logStart(), status.logEnd(), 0, 0))
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.OFFSET_OUT_OF_RANGE,
+                    "partition/" + id,
+                    "Offset " + target.offset() + " is out of range: the log end offset is " + status.logEnd() + ".",
+                    new Fault.OffsetRange(status.logStart(), status.logEnd(), 0, 0));
         }
         long last = end >= 0 ? end : target.key() == null ? target.offset() + 1 : status.logEnd();
         long first = Math.max(request.getFrom(), target.key() == null ? target.offset() : 0);

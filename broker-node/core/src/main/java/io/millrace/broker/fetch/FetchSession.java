@@ -6,6 +6,7 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -270,25 +271,23 @@ public final class FetchSession {
         Position position = place.shard().groups().position(place.id(), group);
         if (position == null) {
             fetches.groups.forget(caller.qualify(fence.group()));
-            throw Fault.of(
-                            ErrorCode.POSITION_NOT_READY,
-                            place.resource(),
-                            "The group " + fence.group() + " has not claimed this partition.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.POSITION_NOT_READY,
+                    place.resource(),
+                    "The group " + fence.group() + " has not claimed this partition.");
         }
         if (position.ownerEpoch() != fence.ownerEpoch()) {
-            throw Fault.of(
-                            ErrorCode.FENCED,
-                            place.resource(),
-                            "This consumer is fenced: the partition has been claimed with owner epoch "
-                                    + position.ownerEpoch() + " in group " + fence.group()
-                                    + ", but this consumer has epoch " + fence.ownerEpoch() + ".",
-                            new Fault.Owner(
-                                    position.ownerEpoch(),
-                                    position.owner() == null
-                                            ? ""
-                                            : position.owner().toString().replace("-", "")))
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.FENCED,
+                    place.resource(),
+                    "This consumer is fenced: the partition has been claimed with owner epoch "
+                            + position.ownerEpoch() + " in group " + fence.group()
+                            + ", but this consumer has epoch " + fence.ownerEpoch() + ".",
+                    new Fault.Owner(
+                            position.ownerEpoch(),
+                            position.owner() == null
+                                    ? ""
+                                    : position.owner().toString().replace("-", "")));
         }
     }
 }

@@ -13,8 +13,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.tls.PeerTls;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.netty.channel.ChannelOption;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -99,11 +98,8 @@ public final class ChannelPool implements AutoCloseable {
     private Connection connection(int broker, int number) {
         Address address = addresses.apply(broker);
         if (address == null) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            "broker/" + broker,
-                            "The address of broker " + broker + " is not known yet. Try again.")
-                    .asException();
+            throw Faults.unavailable(
+                    "broker/" + broker, "The address of broker " + broker + " is not known yet. Try again.");
         }
         Key key = new Key(broker, number);
         Connection connection = connections.get(key);

@@ -14,8 +14,8 @@ import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
@@ -117,11 +117,8 @@ public record ClassicGroups(
                     .group();
         }
         if (group.state() != Group.State.LIVE) {
-            throw Fault.of(
-                            ErrorCode.GROUP_NOT_READY,
-                            GroupName.resource(name),
-                            "The group is being deleted. Try again.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.GROUP_NOT_READY, GroupName.resource(name), "The group is being deleted. Try again.");
         }
         MembersRow.Stored members =
                 group.kind() == Group.Kind.CLASSIC ? home.groups().members(group.id()) : null;
@@ -156,11 +153,10 @@ public record ClassicGroups(
         var view = Waiting.await(coordinator.view(group.id()), resource, deadlineNanos, nanos);
         if ((view != null && !view.members().isEmpty())
                 || home.groups().owners(group.id()).stream().anyMatch(one -> one.owner() != null)) {
-            throw Fault.of(
-                            ErrorCode.GROUP_HAS_MEMBERS,
-                            resource,
-                            "The group has active members that use the Millrace protocol. Stop them, or use another group name.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.GROUP_HAS_MEMBERS,
+                    resource,
+                    "The group has active members that use the Millrace protocol. Stop them, or use another group name.");
         }
     }
 
@@ -210,11 +206,10 @@ public record ClassicGroups(
         }
         if (!group.term().isCurrent()) {
             // The next coordinator may have found no positions, and may have deleted the group as unused.
-            throw Fault.unknown(
-                            ErrorCode.NOT_LEADER,
-                            GroupName.resource(group.name()),
-                            "This broker is no longer the group's coordinator. Retry the commit.")
-                    .asException();
+            throw Faults.unknown(
+                    ErrorCode.NOT_LEADER,
+                    GroupName.resource(group.name()),
+                    "This broker is no longer the group's coordinator. Retry the commit.");
         }
     }
 

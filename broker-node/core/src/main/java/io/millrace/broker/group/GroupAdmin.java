@@ -14,8 +14,8 @@ import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
@@ -150,12 +150,11 @@ public record GroupAdmin(
         List<Integer> numbers = partitions.numbers(topic, selection.numbers());
         for (int number : numbers) {
             if (number < 0 || number >= topic.partitions().size()) {
-                throw Fault.of(
-                                ErrorCode.UNKNOWN_PARTITION,
-                                Topic.resource(topic.name(), number),
-                                "The partition does not exist. The topic has partitions 0 to "
-                                        + (topic.partitions().size() - 1) + ".")
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.UNKNOWN_PARTITION,
+                        Topic.resource(topic.name(), number),
+                        "The partition does not exist. The topic has partitions 0 to "
+                                + (topic.partitions().size() - 1) + ".");
             }
         }
         return numbers.stream()
@@ -177,12 +176,10 @@ public record GroupAdmin(
     private int setPaused(Caller caller, String name, Selection selection, boolean paused, long deadlineNanos) {
         HomeGroup known = groups.get(caller.qualify(name));
         if (paused && known.group().kind() == Group.Kind.CLASSIC) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            known.resource(),
-                            "Cannot pause a group of Kafka consumers, because their fetch requests do not identify the group."
-                                    + " Stop the consumers, or call pause() on them.")
-                    .asException();
+            throw Faults.invalid(
+                    known.resource(),
+                    "Cannot pause a group of Kafka consumers, because their fetch requests do not identify the group."
+                            + " Stop the consumers, or call pause() on them.");
         }
         List<PartitionId> selected = selected(caller, known, selection, deadlineNanos);
         for (int from = 0; from < selected.size(); from += PARTITIONS_AT_ONCE) {
@@ -221,11 +218,10 @@ public record GroupAdmin(
     private void refuseMembers(HomeGroup known, long deadlineNanos) {
         int members = inspector.members(known, deadlineNanos).summary().members();
         if (members > 0) {
-            throw Fault.of(
-                            ErrorCode.GROUP_HAS_MEMBERS,
-                            known.resource(),
-                            "The group has " + members + " members. Stop them, or force the deletion.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.GROUP_HAS_MEMBERS,
+                    known.resource(),
+                    "The group has " + members + " members. Stop them, or force the deletion.");
         }
     }
 

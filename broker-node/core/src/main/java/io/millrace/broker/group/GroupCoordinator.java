@@ -21,6 +21,7 @@ import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -151,11 +152,10 @@ public final class GroupCoordinator {
         Group group = group(home, name, deadlineNanos);
         ClassicLink.Members others = classic.members(new HomeGroups.HomeGroup(home, group), deadlineNanos);
         if (others != null && others.group().getMembersCount() > 0) {
-            throw Fault.of(
-                            ErrorCode.GROUP_HAS_MEMBERS,
-                            GroupName.resource(name),
-                            "The group has active members that use the Kafka protocol. Stop them, or use another group name.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.GROUP_HAS_MEMBERS,
+                    GroupName.resource(name),
+                    "The group has active members that use the Kafka protocol. Stop them, or use another group name.");
         }
         subscribe(home, group, joining, deadlineNanos);
         long stream = streams.incrementAndGet();

@@ -1,8 +1,8 @@
 package io.millrace.broker.group;
 
 import io.millrace.broker.group.HomeGroups.HomeGroup;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
@@ -87,12 +87,11 @@ public final class GroupExpiry {
      */
     boolean reclaim(Shard home) {
         if (!acquire()) {
-            throw Fault.of(
-                            ErrorCode.OVERLOADED,
-                            "shard/" + home.id(),
-                            "The cluster has reached the maximum number of groups (limits.groups) and is deleting unused groups."
-                                    + " Try again.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    "shard/" + home.id(),
+                    "The cluster has reached the maximum number of groups (limits.groups) and is deleting unused groups."
+                            + " Try again.");
         }
         try {
             Long failed = failedAt.get(home.id());

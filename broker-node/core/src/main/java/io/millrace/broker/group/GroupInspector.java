@@ -14,6 +14,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -72,8 +73,7 @@ public record GroupInspector(
     public List<GroupSummary> ledHere(Caller caller, long deadlineNanos) {
         if (!Uninterruptibles.tryAcquireUninterruptibly(
                 listings, Duration.ofNanos(deadlineNanos - nanos.getAsLong()))) {
-            throw Fault.of(ErrorCode.OVERLOADED, "", "Too many concurrent requests to list groups. Try again.")
-                    .asException();
+            throw Faults.failed(ErrorCode.OVERLOADED, "", "Too many concurrent requests to list groups. Try again.");
         }
         try {
             return summaries(caller, deadlineNanos);

@@ -3,8 +3,8 @@ package io.millrace.broker.group;
 import com.google.common.collect.MapMaker;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.admission.Admission;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -100,8 +100,7 @@ public final class GroupMemory {
         }
         synchronized (lock) {
             if (waitingBytes > 0 && waitingBytes + bytes > maxBytes / 2) {
-                throw Fault.of(ErrorCode.OVERLOADED, "", "Too many large group requests are pending. Try again.")
-                        .asException();
+                throw Faults.failed(ErrorCode.OVERLOADED, "", "Too many large group requests are pending. Try again.");
             }
             waitingBytes += bytes;
         }
@@ -136,7 +135,7 @@ public final class GroupMemory {
                 warnedAt = nanos.getAsLong();
                 LOG.warn("Rejected a request for {}: {}", resource, message);
             }
-            throw Fault.of(ErrorCode.OVERLOADED, resource, message).asException();
+            throw Faults.failed(ErrorCode.OVERLOADED, resource, message);
         }
     }
 }

@@ -5,8 +5,8 @@ import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import java.util.ArrayList;
@@ -40,11 +40,10 @@ record HomeGroups(Partitions partitions) {
         Group group = home.groups().get(name.key());
         if (group == null) {
             Groups.checkNativeName(name, partitions.image());
-            throw Fault.of(
-                            ErrorCode.UNKNOWN_GROUP,
-                            GroupName.resource(name),
-                            "The group does not exist. List the groups to check its name.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_GROUP,
+                    GroupName.resource(name),
+                    "The group does not exist. List the groups to check its name.");
         }
         return new HomeGroup(home, group);
     }

@@ -7,8 +7,8 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.GroupStanding;
 import io.millrace.replication.PartitionStatus;
@@ -156,11 +156,10 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
     private static Position position(Place place, UUID group) {
         Position known = place.shard().groups().position(place.id(), group);
         if (known == null) {
-            throw Fault.of(
-                            ErrorCode.POSITION_NOT_READY,
-                            place.resource(),
-                            "The group has no committed offset for this partition yet.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.POSITION_NOT_READY,
+                    place.resource(),
+                    "The group has no committed offset for this partition yet.");
         }
         return known;
     }

@@ -5,7 +5,7 @@ import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
-import io.millrace.error.ErrorCode;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.internal.v1.PartitionOfTopic;
@@ -93,11 +93,8 @@ final class PositionCalls {
     }
 
     private static RuntimeException notUnderstood() {
-        return Fault.of(
-                        ErrorCode.INVALID_REQUEST,
-                        "",
-                        "The leader does not support this operation on committed offsets. Upgrade that broker.")
-                .asException();
+        return Faults.invalid(
+                "", "The leader does not support this operation on committed offsets. Upgrade that broker.");
     }
 
     private PositionsResponse encode(List<PositionStanding> standings) {

@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -199,13 +200,12 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
     private static void checkMetadata(Place place, String metadata) {
         int bytes = metadata.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > Position.MAX_METADATA_BYTES) {
-            throw Fault.of(
-                            ErrorCode.METADATA_TOO_LARGE,
-                            place.resource(),
-                            "The offset metadata is " + bytes + " bytes, which exceeds the maximum of "
-                                    + Position.MAX_METADATA_BYTES + " bytes.",
-                            new Fault.LimitHit("position.metadata.bytes", Position.MAX_METADATA_BYTES, bytes))
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.METADATA_TOO_LARGE,
+                    place.resource(),
+                    "The offset metadata is " + bytes + " bytes, which exceeds the maximum of "
+                            + Position.MAX_METADATA_BYTES + " bytes.",
+                    new Fault.LimitHit("position.metadata.bytes", Position.MAX_METADATA_BYTES, bytes));
         }
     }
 

@@ -1,7 +1,7 @@
 package io.millrace.broker.host;
 
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -34,13 +34,12 @@ final class CheckedText {
             throw damaged(file);
         }
         if (format > newestFormat) {
-            throw Fault.of(
-                            ErrorCode.NEWER_FORMAT,
-                            file,
-                            "The data directory has format " + format
-                                    + ", but this version of Millrace supports formats up to " + newestFormat
-                                    + ". Use a newer version.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.NEWER_FORMAT,
+                    file,
+                    "The data directory has format " + format
+                            + ", but this version of Millrace supports formats up to " + newestFormat
+                            + ". Use a newer version.");
         }
         int crcLine = text.lastIndexOf("crc=");
         if (crcLine < 0 || !crc(text.substring(0, crcLine)).equals(values.get("crc"))) {
@@ -50,12 +49,11 @@ final class CheckedText {
     }
 
     static FaultException damaged(String file) {
-        return Fault.of(
-                        ErrorCode.DAMAGED_DIRECTORY,
-                        file,
-                        "The file is corrupt: it has a wrong checksum or an invalid line. Restore this small text file"
-                                + " from a backup.")
-                .asException();
+        return Faults.failed(
+                ErrorCode.DAMAGED_DIRECTORY,
+                file,
+                "The file is corrupt: it has a wrong checksum or an invalid line. Restore this small text file"
+                        + " from a backup.");
     }
 
     private static String crc(String text) {

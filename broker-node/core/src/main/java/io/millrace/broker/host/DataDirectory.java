@@ -3,8 +3,8 @@ package io.millrace.broker.host;
 import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.cluster.SteadyClock;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.checkpoint.ReplicaPaths;
 import io.millrace.storage.file.Directories;
@@ -114,12 +114,11 @@ public final class DataDirectory implements AutoCloseable {
             return new DataDirectory(root, channel, lock, identity, formation);
         } catch (IOException e) {
             closeQuietly(channel, e);
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.DIRECTORY_NOT_WRITABLE,
-                            root.toString(),
-                            "Cannot create or write to the data directory (" + e
-                                    + "). Grant write access to the user that runs the broker, or choose another directory (--data)."),
+            throw Faults.failed(
+                    ErrorCode.DIRECTORY_NOT_WRITABLE,
+                    root.toString(),
+                    "Cannot create or write to the data directory (" + e
+                            + "). Grant write access to the user that runs the broker, or choose another directory (--data).",
                     e);
         } catch (RuntimeException e) {
             closeQuietly(channel, e);
@@ -133,11 +132,10 @@ public final class DataDirectory implements AutoCloseable {
         try {
             return Identity.parse(Files.readString(file), file.toString()).in(formation(root));
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.DAMAGED_DIRECTORY,
-                            file.toString(),
-                            "This is not a broker data directory, or its identity file cannot be read: " + e),
+            throw Faults.failed(
+                    ErrorCode.DAMAGED_DIRECTORY,
+                    file.toString(),
+                    "This is not a broker data directory, or its identity file cannot be read: " + e,
                     e);
         }
     }
@@ -153,13 +151,12 @@ public final class DataDirectory implements AutoCloseable {
             ByteBuffer pid = ByteBuffer.allocate(32);
             channel.read(pid, 0);
             String owner = new String(pid.array(), 0, pid.position(), StandardCharsets.US_ASCII).strip();
-            throw Fault.of(
-                            ErrorCode.DIRECTORY_LOCKED,
-                            root.toString(),
-                            "The data directory is locked by another process"
-                                    + (owner.isEmpty() ? "" : " (pid " + owner + ")")
-                                    + ". Stop that process, or choose another directory (--data).")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.DIRECTORY_LOCKED,
+                    root.toString(),
+                    "The data directory is locked by another process"
+                            + (owner.isEmpty() ? "" : " (pid " + owner + ")")
+                            + ". Stop that process, or choose another directory (--data).");
         }
         return lock;
     }
@@ -202,12 +199,11 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private static FaultException wrong(Path root, String found, String wanted, String cure) {
-        return Fault.of(
-                        ErrorCode.WRONG_CLUSTER,
-                        root.toString(),
-                        "The data directory belongs to " + found + ", but the configuration specifies " + wanted + ". "
-                                + cure + ", or choose another directory (--data).")
-                .asException();
+        return Faults.failed(
+                ErrorCode.WRONG_CLUSTER,
+                root.toString(),
+                "The data directory belongs to " + found + ", but the configuration specifies " + wanted + ". " + cure
+                        + ", or choose another directory (--data).");
     }
 
     /**
@@ -226,24 +222,22 @@ public final class DataDirectory implements AutoCloseable {
                         && !name.startsWith(FORMATION_FILE)
                         && !name.equals(TLS_FOLDER)
                         && !name.equals("lost+found")) {
-                    throw Fault.of(
-                                    ErrorCode.DAMAGED_DIRECTORY,
-                                    root.toString(),
-                                    "The directory is not empty (it contains " + name
-                                            + ") and is not a broker data directory. Choose an empty directory (--data).")
-                            .asException();
+                    throw Faults.failed(
+                            ErrorCode.DAMAGED_DIRECTORY,
+                            root.toString(),
+                            "The directory is not empty (it contains " + name
+                                    + ") and is not a broker data directory. Choose an empty directory (--data).");
                 }
             }
         }
     }
 
     private static FaultException lostIdentity(Path file) {
-        return Fault.of(
-                        ErrorCode.DAMAGED_DIRECTORY,
-                        file.toString(),
-                        "The data directory contains shards or cluster state, but no identity file. Restore the file"
-                                + " from a backup.")
-                .asException();
+        return Faults.failed(
+                ErrorCode.DAMAGED_DIRECTORY,
+                file.toString(),
+                "The data directory contains shards or cluster state, but no identity file. Restore the file"
+                        + " from a backup.");
     }
 
     private static @Nullable Formation formation(Path root) throws IOException {
@@ -310,8 +304,7 @@ public final class DataDirectory implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(ErrorCode.DIRECTORY_NOT_WRITABLE, all.toString(), "Cannot list the shards: " + e), e);
+            throw Faults.failed(ErrorCode.DIRECTORY_NOT_WRITABLE, all.toString(), "Cannot list the shards: " + e, e);
         }
         return found;
     }
@@ -446,8 +439,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private FaultException unwritable(String what, IOException cause) {
-        return new FaultException(
-                Fault.of(ErrorCode.DIRECTORY_NOT_WRITABLE, root.toString(), what + ": " + cause), cause);
+        return Faults.failed(ErrorCode.DIRECTORY_NOT_WRITABLE, root.toString(), what + ": " + cause, cause);
     }
 
     /** Returns what the broker required last; null: nothing was stored, because it is open or as its formation says. */
@@ -456,8 +448,7 @@ public final class DataDirectory implements AutoCloseable {
         try {
             return Files.exists(file) ? SecurityText.parse(Files.readString(file), file.toString()) : null;
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(ErrorCode.DAMAGED_DIRECTORY, file.toString(), file + " cannot be read: " + e), e);
+            throw Faults.failed(ErrorCode.DAMAGED_DIRECTORY, file.toString(), file + " cannot be read: " + e, e);
         }
     }
 
@@ -503,11 +494,10 @@ public final class DataDirectory implements AutoCloseable {
         try {
             write(root.resolve(FORMATION_FILE), FormationText.of(joined));
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.DIRECTORY_NOT_WRITABLE,
-                            root.toString(),
-                            "Cannot write the cluster membership file: " + e),
+            throw Faults.failed(
+                    ErrorCode.DIRECTORY_NOT_WRITABLE,
+                    root.toString(),
+                    "Cannot write the cluster membership file: " + e,
                     e);
         }
         formation = joined;

@@ -3,8 +3,8 @@ package io.millrace.broker.host;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataMachine;
 import io.millrace.broker.metadata.replica.MetadataReplica;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ShardConfig;
@@ -259,7 +259,7 @@ public final class OpenShards implements AutoCloseable {
     }
 
     private static FaultException refused(ErrorCode code, String resource, String message, Throwable cause) {
-        return new FaultException(Fault.of(code, resource, message), cause);
+        return Faults.failed(code, resource, message, cause);
     }
 
     private void quarantine(int id, Throwable cause) {
@@ -289,8 +289,7 @@ public final class OpenShards implements AutoCloseable {
         begin(id);
         String damage = quarantined().get(id);
         if (damage != null) {
-            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/" + id, "Cannot open the replica: " + damage)
-                    .asException();
+            throw Faults.unavailable("shard/" + id, "Cannot open the replica: " + damage);
         }
         LOG.info("Created a replica of shard {} on this broker", id);
     }
@@ -307,11 +306,9 @@ public final class OpenShards implements AutoCloseable {
         synchronized (lock) {
             checkOpen(id);
             if (damage == 0 || quarantine.damage(id) != damage) {
-                throw Fault.of(
-                                ErrorCode.SHARD_UNAVAILABLE,
-                                "shard/" + id,
-                                "The replica was not rebuilt, because its state has changed since the damage was detected.")
-                        .asException();
+                throw Faults.unavailable(
+                        "shard/" + id,
+                        "The replica was not rebuilt, because its state has changed since the damage was detected.");
             }
             quarantine.refilling(id);
             closeReplica(id);
@@ -352,8 +349,7 @@ public final class OpenShards implements AutoCloseable {
 
     private void checkOpen(int id) {
         if (isClosed) {
-            throw Fault.of(ErrorCode.STOPPING, "shard/" + id, "The broker is stopping.")
-                    .asException();
+            throw Faults.failed(ErrorCode.STOPPING, "shard/" + id, "The broker is stopping.");
         }
     }
 
@@ -494,8 +490,7 @@ public final class OpenShards implements AutoCloseable {
     }
 
     private static FaultException notOpen(int id) {
-        return Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/" + id, "The shard is not open on this broker.")
-                .asException();
+        return Faults.unavailable("shard/" + id, "The shard is not open on this broker.");
     }
 
     public List<Shard> shards() {

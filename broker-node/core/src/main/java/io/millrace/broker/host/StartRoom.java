@@ -1,8 +1,7 @@
 package io.millrace.broker.host;
 
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.ToLongFunction;
@@ -54,9 +53,8 @@ public record StartRoom(ToLongFunction<Path> usableBytes, Pause pause) {
             pause.last(PAUSE);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(
-                    Fault.of(ErrorCode.CANCELLED, "broker", "Startup was interrupted while waiting for disk space."),
-                    e);
+            throw Faults.failed(
+                    ErrorCode.CANCELLED, "broker", "Startup was interrupted while waiting for disk space.", e);
         }
     }
 }

@@ -19,8 +19,8 @@ import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.name.Namespace;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -164,12 +164,11 @@ public final class AccessAdmin {
         User known = image().user(name);
         if (change.password() != null && !caller.isAdministrator() && !hasPassword(caller, known)) {
             caller.reportRefusal(Operation.ALTER, Resource.administered("user/" + name));
-            throw Fault.of(
-                            ErrorCode.NOT_AUTHORIZED,
-                            "user/" + name,
-                            "The current password is required to change the password. Provide it (current_password,"
-                                    + " --current-password-file), or ask an administrator.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.NOT_AUTHORIZED,
+                    "user/" + name,
+                    "The current password is required to change the password. Provide it (current_password,"
+                            + " --current-password-file), or ask an administrator.");
         }
         return allowed.with(change.toString()).get(() -> alter(known == null ? known(name) : known, change));
     }
@@ -263,11 +262,10 @@ public final class AccessAdmin {
         if (isDerived) {
             Token parent = image().tokens().get(caller.login().token());
             if (parent == null) {
-                throw Fault.of(
-                                ErrorCode.UNAUTHENTICATED,
-                                "",
-                                "Cannot create a token because the login has expired or was revoked. Log in again.")
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.UNAUTHENTICATED,
+                        "",
+                        "Cannot create a token because the login has expired or was revoked. Log in again.");
             }
             expires = Math.min(expires, parent.expiresMillis());
             parentId = metadata.image().formats() >= Formats.THIRD ? parent.id() : "";
@@ -452,6 +450,6 @@ public final class AccessAdmin {
     }
 
     private static RuntimeException invalid(String resource, String message) {
-        return Fault.of(ErrorCode.INVALID_REQUEST, resource, message).asException();
+        return Faults.invalid(resource, message);
     }
 }

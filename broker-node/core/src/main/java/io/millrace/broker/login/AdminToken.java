@@ -1,9 +1,8 @@
 package io.millrace.broker.login;
 
 import io.millrace.broker.access.TokenText;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -63,10 +62,8 @@ public final class AdminToken {
                     StandardOpenOption.WRITE);
             Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.DIRECTORY_NOT_WRITABLE, file.toString(), "Cannot write " + file + ": " + e + "."),
-                    e);
+            throw Faults.failed(
+                    ErrorCode.DIRECTORY_NOT_WRITABLE, file.toString(), "Cannot write " + file + ": " + e + ".", e);
         }
     }
 

@@ -10,8 +10,8 @@ import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.ClientCertificate;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
@@ -227,8 +227,8 @@ public final class ClientLogins {
     }
 
     private static RuntimeException wrong() {
-        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "Authentication failed: invalid user name, password or token.")
-                .asException();
+        return Faults.failed(
+                ErrorCode.UNAUTHENTICATED, "", "Authentication failed: invalid user name, password or token.");
     }
 
     /** Whether a login still counts. It ends with its token, with its user, and with a new password. */

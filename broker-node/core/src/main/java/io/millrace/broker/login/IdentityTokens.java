@@ -19,8 +19,7 @@ import com.nimbusds.jwt.proc.ExpiredJWTException;
 import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.User;
 import io.millrace.broker.config.BrokerConfig;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -120,11 +119,9 @@ final class IdentityTokens {
         try {
             return identity(processor.process(token, null));
         } catch (KeySourceException e) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            "",
-                            "Cannot verify the token because the broker cannot read the keys of the identity provider. Try again.")
-                    .asException();
+            throw Faults.unavailable(
+                    "",
+                    "Cannot verify the token because the broker cannot read the keys of the identity provider. Try again.");
         } catch (ParseException | ExpiredJWTException e) {
             LOG.debug("Rejected a token that is not a JWT or has expired");
             return null;

@@ -14,8 +14,8 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.tls.ClientCertificate;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.tls.BrokerUri;
 import java.net.InetAddress;
@@ -254,11 +254,8 @@ public final class Logins {
 
     private CompletableFuture<User> user(String name, String password, String address) {
         if (!isPossible()) {
-            return CompletableFuture.failedFuture(Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            "",
-                            "Authentication is disabled because the broker is not secured.")
-                    .asException());
+            return CompletableFuture.failedFuture(
+                    Faults.invalid("", "Authentication is disabled because the broker is not secured."));
         }
         User user = access.image().get().user(name);
         return passwords.check(name, user, password, address).thenApply(isRight -> {
@@ -284,11 +281,10 @@ public final class Logins {
     /** Records a refused login, and returns its fault, which is the same for all reasons. */
     private RuntimeException refused(String user, String host) {
         audit.login(user, host, false);
-        return Fault.of(
-                        ErrorCode.UNAUTHENTICATED,
-                        "",
-                        "Authentication failed: the user name, password, token or certificate is invalid, expired or"
-                                + " revoked. Correct the credentials, or log in again.")
-                .asException();
+        return Faults.failed(
+                ErrorCode.UNAUTHENTICATED,
+                "",
+                "Authentication failed: the user name, password, token or certificate is invalid, expired or"
+                        + " revoked. Correct the credentials, or log in again.");
     }
 }

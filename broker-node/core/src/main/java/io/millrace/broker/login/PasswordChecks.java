@@ -3,8 +3,8 @@ package io.millrace.broker.login;
 import com.google.common.cache.CacheBuilder;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.User;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -97,9 +97,8 @@ public final class PasswordChecks {
     private <T> CompletableFuture<T> schedule(String address, int waitSeconds, Supplier<T> check) {
         CheckSlots slots = waitSeconds == 0 ? prompt : delayed;
         if (!slots.take(address)) {
-            return CompletableFuture.failedFuture(
-                    Fault.of(ErrorCode.OVERLOADED, "", "Too many authentication requests are pending. Try again.")
-                            .asException());
+            return CompletableFuture.failedFuture(Faults.failed(
+                    ErrorCode.OVERLOADED, "", "Too many authentication requests are pending. Try again."));
         }
         CompletableFuture<T> result = new CompletableFuture<>();
         var unused = threads.schedule(

@@ -7,8 +7,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.replica.MetadataShard;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,11 +30,8 @@ public record ScramUsers(MetadataShard metadata) {
 
     private static Change authorize(Caller caller, String name) {
         if (caller.access() == null) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            "cluster",
-                            "User management is disabled because the broker setting 'security' is not 'on'.")
-                    .asException();
+            throw Faults.invalid(
+                    "cluster", "User management is disabled because the broker setting 'security' is not 'on'.");
         }
         return caller.administer(Operation.ALTER, Resource.administered("user/" + name), false);
     }

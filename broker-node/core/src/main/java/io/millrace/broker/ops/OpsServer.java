@@ -8,9 +8,9 @@ import io.millrace.broker.http.HttpServer;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.BrokerTls;
+import io.millrace.common.Faults;
 import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -89,13 +89,12 @@ public final class OpsServer implements AutoCloseable {
         try {
             return new OpsServer(address, limit, pending, metrics, readiness, metricsVisitors, tls);
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.PORT_IN_USE,
-                            "port/" + address.getPort(),
-                            "Cannot listen on " + address.getHostString() + ":" + address.getPort() + ": "
-                                    + e.getMessage()
-                                    + ". Stop the process that uses the port, or set http.port (--http-port; 0 picks a free port)."),
+            throw Faults.failed(
+                    ErrorCode.PORT_IN_USE,
+                    "port/" + address.getPort(),
+                    "Cannot listen on " + address.getHostString() + ":" + address.getPort() + ": "
+                            + e.getMessage()
+                            + ". Stop the process that uses the port, or set http.port (--http-port; 0 picks a free port).",
                     e);
         }
     }

@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.common.Faults;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -232,11 +233,10 @@ public record Appends(
             }
             return validation.run(received.batch(), header, limits -> {
                 if (nanos.getAsLong() - deadlineNanos > 0) {
-                    throw Fault.of(
-                                    ErrorCode.DEADLINE_EXCEEDED,
-                                    received.place().resource(),
-                                    "The request timed out while the batch was waiting for validation. Retry it.")
-                            .asException();
+                    throw Faults.failed(
+                            ErrorCode.DEADLINE_EXCEEDED,
+                            received.place().resource(),
+                            "The request timed out while the batch was waiting for validation. Retry it.");
                 }
                 return checkRecords(received, config, header, limits);
             });
@@ -325,7 +325,7 @@ public record Appends(
         String advice = invalid.code() == ErrorCode.BATCH_EXPANDS_TOO_FAR
                 ? ". Consumers would be unable to decompress the batch. Send smaller batches or records, or do not compress them."
                 : "";
-        return new FaultException(Fault.of(invalid.code(), resource, invalid.getMessage() + advice), invalid);
+        return Faults.failed(invalid.code(), resource, invalid.getMessage() + advice, invalid);
     }
 
     private static Fault tooLarge(Place place, TopicConfig config, int bytes) {

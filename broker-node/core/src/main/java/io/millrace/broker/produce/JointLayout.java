@@ -2,8 +2,8 @@ package io.millrace.broker.produce;
 
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -69,11 +69,9 @@ final class JointLayout {
         }
         for (int partition : request.expectedEnds().keySet()) {
             if (!records.containsKey(partition)) {
-                throw Fault.of(
-                                ErrorCode.INVALID_REQUEST,
-                                Topic.resource(topic.name(), partition),
-                                "The request has an expected end offset for this partition, but no records for it.")
-                        .asException();
+                throw Faults.invalid(
+                        Topic.resource(topic.name(), partition),
+                        "The request has an expected end offset for this partition, but no records for it.");
             }
         }
     }
@@ -93,8 +91,7 @@ final class JointLayout {
 
     private void check() {
         if (shards.isEmpty()) {
-            throw Fault.of(ErrorCode.INVALID_REQUEST, "", "The request is empty.")
-                    .asException();
+            throw Faults.invalid("", "The request is empty.");
         }
         if (shards.size() > 1) {
             throw apart("topic/" + request.topic(), "this request spans several: " + shards);
@@ -102,13 +99,12 @@ final class JointLayout {
     }
 
     private static FaultException apart(String resource, String what) {
-        return Fault.of(
-                        ErrorCode.DIFFERENT_SHARDS,
-                        resource,
-                        "An atomic write must stay within one shard, but " + what
-                                + ". Send one request for each shard, or colocate the topics when you create them, so that"
-                                + " records with the same key are in the same shard.")
-                .asException();
+        return Faults.failed(
+                ErrorCode.DIFFERENT_SHARDS,
+                resource,
+                "An atomic write must stay within one shard, but " + what
+                        + ". Send one request for each shard, or colocate the topics when you create them, so that"
+                        + " records with the same key are in the same shard.");
     }
 
     /** Returns the records of each partition, by their indexes in the request. */

@@ -3,8 +3,7 @@ package io.millrace.broker.produce;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.produce.PlainRecords.Plain;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.record.KeyHash;
 import io.millrace.record.KeyRanges;
 import io.millrace.record.ReservedHeaders;
@@ -32,11 +31,8 @@ final class RecordRouter {
             return named;
         }
         if (topic.placement() == Placement.CLIENT) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            topic.resource(),
-                            "This topic requires producers to specify the partition (placement CLIENT).")
-                    .asException();
+            throw Faults.invalid(
+                    topic.resource(), "This topic requires producers to specify the partition (placement CLIENT).");
         }
         // Two messages with the same id and no key need the same partition, so that the second is detected as a
         // duplicate.

@@ -1,7 +1,7 @@
 package io.millrace.broker.produce;
 
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;
@@ -76,12 +76,11 @@ public record ValidationThreads(Executor small, Executor medium, Executor large)
         try {
             return CompletableFuture.supplyAsync(task, pool);
         } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(Fault.of(
-                            ErrorCode.OVERLOADED,
-                            "broker",
-                            "The batch could not be validated, because the broker is stopping or too many batches"
-                                    + " are waiting. Retry later.")
-                    .asException());
+            return CompletableFuture.failedFuture(Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    "broker",
+                    "The batch could not be validated, because the broker is stopping or too many batches"
+                            + " are waiting. Retry later."));
         }
     }
 }

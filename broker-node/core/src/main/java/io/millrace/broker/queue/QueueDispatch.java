@@ -24,6 +24,7 @@ import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -215,11 +216,10 @@ public final class QueueDispatch {
                 ? seen
                 : partitions.currentImage(QueueEntry.resource(queue)).queueTopic(name);
         if (topic == null) {
-            throw Fault.of(
-                            ErrorCode.UNKNOWN_QUEUE,
-                            QueueEntry.resource(queue),
-                            "The queue does not exist. Check its name, or create it first.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_QUEUE,
+                    QueueEntry.resource(queue),
+                    "The queue does not exist. Check its name, or create it first.");
         }
         return topic;
     }
@@ -227,11 +227,10 @@ public final class QueueDispatch {
     private static QueueEntry entry(Topic topic, String queue) {
         QueueEntry entry = topic.queues().get(queue);
         if (entry == null || entry.state() != QueueEntry.State.LIVE) {
-            throw Fault.of(
-                            ErrorCode.QUEUE_NOT_READY,
-                            QueueEntry.resource(queue),
-                            "The queue is being created or deleted. Try again.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.QUEUE_NOT_READY,
+                    QueueEntry.resource(queue),
+                    "The queue is being created or deleted. Try again.");
         }
         return entry;
     }

@@ -4,8 +4,8 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.tls.BrokerUri;
 import io.millrace.tls.LiveSslContext;
@@ -104,7 +104,7 @@ public final class BrokerTls {
     }
 
     private static FaultException refused(String why) {
-        return Fault.of(ErrorCode.INVALID_CONFIG, "tls.certificate", why).asException();
+        return Faults.failed(ErrorCode.INVALID_CONFIG, "tls.certificate", why);
     }
 
     private static String reason(Exception e) {

@@ -1,9 +1,8 @@
 package io.millrace.broker.tls;
 
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
 import io.millrace.tls.Authority;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
@@ -44,11 +43,10 @@ public final class OwnCertificate {
             create(folder, config.cluster().brokerId(), hosts(config), now);
             LOG.info("Created a certificate for this broker in {}, valid for ten years", folder);
         } catch (IOException | GeneralSecurityException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.DIRECTORY_NOT_WRITABLE,
-                            folder.toString(),
-                            "Cannot create the broker's certificate: " + e),
+            throw Faults.failed(
+                    ErrorCode.DIRECTORY_NOT_WRITABLE,
+                    folder.toString(),
+                    "Cannot create the broker's certificate: " + e,
                     e);
         }
     }

@@ -3,8 +3,8 @@ package io.millrace.broker.verify;
 import io.millrace.broker.host.RatePace;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.internal.v1.CheckReplicaPart;
 import io.millrace.internal.v1.CheckReplicaRequest;
 import io.millrace.internal.v1.DamagedRun;
@@ -56,11 +56,10 @@ public final class ReplicaCheck {
         String resource = "shard/" + request.getShard();
         Shard shard = shards.apply(request.getShard());
         if (request.getDeep() && !deep.tryAcquire()) {
-            throw Fault.of(
-                            ErrorCode.OVERLOADED,
-                            resource,
-                            "The broker is already running " + DEEP_AT_ONCE + " deep verifications. Retry later.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    resource,
+                    "The broker is already running " + DEEP_AT_ONCE + " deep verifications. Retry later.");
         }
         // Records that expire while replicas are read would make the replicas differ.
         LogStarts.Hold hold = request.getDeep() ? shard.starts().hold() : LogStarts.Hold.NONE;

@@ -8,8 +8,8 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.CheckReplicaRequest;
 import io.millrace.internal.v1.DamagedRun;
@@ -102,11 +102,10 @@ public final class Verification {
             caller.requireTopic(deep ? Operation.READ : Operation.DESCRIBE, topic.name());
         }
         if (!runs.tryAcquire()) {
-            throw Fault.of(
-                            ErrorCode.OVERLOADED,
-                            "",
-                            "The broker is already running " + RUNS_AT_ONCE + " verifications. Retry later.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    "",
+                    "The broker is already running " + RUNS_AT_ONCE + " verifications. Retry later.");
         }
         try {
             ClusterImage seen = image.get();

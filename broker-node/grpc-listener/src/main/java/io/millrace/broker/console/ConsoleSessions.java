@@ -4,8 +4,8 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.broker.login.AccessAdmin;
 import io.millrace.broker.login.Logins;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -140,7 +140,6 @@ final class ConsoleSessions {
     }
 
     private static FaultException ended() {
-        return Fault.of(ErrorCode.UNAUTHENTICATED, "", "The session has expired or was revoked. Log in again.")
-                .asException();
+        return Faults.failed(ErrorCode.UNAUTHENTICATED, "", "The session has expired or was revoked. Log in again.");
     }
 }

@@ -17,7 +17,7 @@ import io.millrace.broker.admission.Lane;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.http.HttpCall;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
@@ -89,8 +89,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
     /** @throws FaultException OVERLOADED */
     void start(byte[] request, Metadata headers) {
         if (!hold.tryResize(request.length)) {
-            throw Fault.of(io.millrace.error.ErrorCode.OVERLOADED, "", HttpCall.OVERLOADED)
-                    .asException();
+            throw Faults.failed(io.millrace.error.ErrorCode.OVERLOADED, "", HttpCall.OVERLOADED);
         }
         // The events wait until the call is complete, because a call is not thread safe.
         synchronized (this) {
@@ -119,8 +118,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
     private CompletableFuture<?> pass(byte[] response) {
         if (!hold.tryResize(response.length)) {
             return CompletableFuture.failedFuture(
-                    Fault.unknown(io.millrace.error.ErrorCode.OVERLOADED, "", HttpCall.OVERLOADED)
-                            .asException());
+                    Faults.unknown(io.millrace.error.ErrorCode.OVERLOADED, "", HttpCall.OVERLOADED));
         }
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         // Not READ: the broker holds such a grant for the next response, until this call takes it.

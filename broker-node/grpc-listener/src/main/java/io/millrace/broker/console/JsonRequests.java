@@ -9,8 +9,7 @@ import io.millrace.broker.admission.Lane;
 import io.millrace.broker.http.HttpBody;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.broker.rpc.transport.ParsedSize;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import java.io.IOException;
 import java.io.Reader;
@@ -94,6 +93,6 @@ record JsonRequests(Admission admission, Executor executor, Executor bulk) {
     }
 
     private static FaultException invalid(String message) {
-        return Fault.of(ErrorCode.INVALID_REQUEST, "", message).asException();
+        return Faults.invalid("", message);
     }
 }

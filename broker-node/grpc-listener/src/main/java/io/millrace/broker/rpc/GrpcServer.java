@@ -39,9 +39,8 @@ import io.millrace.broker.rpc.produce.Publishing;
 import io.millrace.broker.rpc.queue.QueueService;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.broker.tls.ClientCertificate;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.QueueServiceGrpc;
@@ -197,14 +196,13 @@ public final class GrpcServer {
         try {
             server.start();
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.PORT_IN_USE,
-                            "port/" + settings.address().getPort(),
-                            "Cannot listen on " + settings.address().getHostString() + ":"
-                                    + settings.address().getPort() + ": " + reason(e)
-                                    + ". Stop the process that is using the port, or change listen.port (--port; 0 selects a"
-                                    + " free port)."),
+            throw Faults.failed(
+                    ErrorCode.PORT_IN_USE,
+                    "port/" + settings.address().getPort(),
+                    "Cannot listen on " + settings.address().getHostString() + ":"
+                            + settings.address().getPort() + ": " + reason(e)
+                            + ". Stop the process that is using the port, or change listen.port (--port; 0 selects a"
+                            + " free port).",
                     e);
         }
         var unused = settings.timers()

@@ -8,8 +8,8 @@ import io.millrace.broker.group.ClassicLink;
 import io.millrace.broker.group.GroupMemory;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.state.Action;
@@ -260,10 +260,7 @@ final class RunningGroup {
     }
 
     static FaultException moved(QualifiedName group) {
-        return Fault.of(
-                        ErrorCode.NOT_LEADER,
-                        GroupName.resource(group),
-                        "This broker is no longer the group's coordinator.")
-                .asException();
+        return Faults.failed(
+                ErrorCode.NOT_LEADER, GroupName.resource(group), "This broker is no longer the group's coordinator.");
     }
 }

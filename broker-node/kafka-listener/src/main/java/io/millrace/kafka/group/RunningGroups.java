@@ -10,8 +10,7 @@ import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.ClassicLink;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.group.state.ClassicGroup;
 import io.millrace.kafka.metrics.Rebalances;
@@ -209,11 +208,9 @@ final class RunningGroups implements Coordinator {
                             + " run this release, run: millrace cluster finalize",
                     name);
         }
-        return Fault.of(
-                        ErrorCode.SHARD_UNAVAILABLE,
-                        GroupName.resource(name),
-                        "Kafka consumer groups are not available until the cluster's upgrade is finalized. Run 'millrace cluster finalize'.")
-                .asException();
+        return Faults.unavailable(
+                GroupName.resource(name),
+                "Kafka consumer groups are not available until the cluster's upgrade is finalized. Run 'millrace cluster finalize'.");
     }
 
     private RunningGroup run(Opened opened) {

@@ -6,8 +6,8 @@ import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.net.ClientPort;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.tls.BrokerTls;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.call.UnstoredBatches;
@@ -86,14 +86,13 @@ public final class KafkaServer implements AutoCloseable {
             return new KafkaServer(loops, port, port.bind(address));
         } catch (IOException e) {
             var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.PORT_IN_USE,
-                            "port/" + address.getPort(),
-                            "Cannot listen for Kafka clients on " + address.getHostString() + ":" + address.getPort()
-                                    + ": " + e.getMessage()
-                                    + ". Stop the process that uses the port, or set kafka.port (--kafka-port; 0 picks"
-                                    + " a free port)."),
+            throw Faults.failed(
+                    ErrorCode.PORT_IN_USE,
+                    "port/" + address.getPort(),
+                    "Cannot listen for Kafka clients on " + address.getHostString() + ":" + address.getPort()
+                            + ": " + e.getMessage()
+                            + ". Stop the process that uses the port, or set kafka.port (--kafka-port; 0 picks"
+                            + " a free port).",
                     e);
         }
     }

@@ -2,8 +2,8 @@ package io.millrace.broker.access;
 
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,14 +108,13 @@ public record Caller(
             return;
         }
         String who = user.isEmpty() ? "An unauthenticated client" : "User " + user;
-        throw Fault.of(
-                        ErrorCode.NOT_AUTHORIZED,
-                        resource.path(),
-                        resource.equals(Resource.CLUSTER) || may(Operation.DESCRIBE, resource)
-                                ? who + " does not have the " + operation + " permission on " + resource + "."
-                                : "There is no " + resource + " that is visible to "
-                                        + (user.isEmpty() ? "the client" : user) + ".")
-                .asException();
+        throw Faults.failed(
+                ErrorCode.NOT_AUTHORIZED,
+                resource.path(),
+                resource.equals(Resource.CLUSTER) || may(Operation.DESCRIBE, resource)
+                        ? who + " does not have the " + operation + " permission on " + resource + "."
+                        : "There is no " + resource + " that is visible to " + (user.isEmpty() ? "the client" : user)
+                                + ".");
     }
 
     /** Reports a refusal to the audit log, where the caller gets another fault than NOT_AUTHORIZED. */
@@ -145,8 +144,7 @@ public record Caller(
     public Change administer(Operation operation, Resource resource, boolean isOwn) {
         if (!isOwn && !isAdministrator()) {
             reportRefusal(operation, resource);
-            throw Fault.of(ErrorCode.NOT_AUTHORIZED, resource.path(), "Only administrators may do this.")
-                    .asException();
+            throw Faults.failed(ErrorCode.NOT_AUTHORIZED, resource.path(), "Only administrators may do this.");
         }
         return new Change(this, operation, resource);
     }

@@ -2,6 +2,7 @@ package io.millrace.broker.leader;
 
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -112,8 +113,7 @@ public final class LeaderClient {
             Fault fault;
             try {
                 if (leader == LeaderTable.UNKNOWN) {
-                    throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/" + shard, "The shard has no known leader.")
-                            .asException();
+                    throw Faults.unavailable("shard/" + shard, "The shard has no known leader.");
                 }
                 return leader == self ? local.get() : remote.run(leader, policy.attemptDeadline(nanos.getAsLong()));
             } catch (FaultException e) {

@@ -3,9 +3,8 @@ package io.millrace.broker.leader;
 import com.google.common.math.IntMath;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.LeaderTable.Leader;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -79,10 +78,8 @@ public final class Retry {
         } catch (InterruptedException e) {
             hasNewLeader.complete(false);
             Thread.currentThread().interrupt();
-            throw new FaultException(
-                    Fault.unknown(
-                            ErrorCode.UNKNOWN_OUTCOME, "shard/" + shard, "Interrupted while waiting for a leader."),
-                    e);
+            throw Faults.unknown(
+                    ErrorCode.UNKNOWN_OUTCOME, "shard/" + shard, "Interrupted while waiting for a leader.", e);
         }
         tried = leaders.leader(shard);
     }

@@ -14,6 +14,7 @@ import io.millrace.broker.peer.PeerServer;
 import io.millrace.broker.peer.StatusCodec;
 import io.millrace.broker.verify.CheckSink;
 import io.millrace.broker.verify.ReplicaCheck;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
@@ -123,8 +124,7 @@ final class MemberCalls implements LocalMember {
     private MetadataReplica metadata() {
         MetadataReplica replica = own.metadata();
         if (replica == null) {
-            throw Fault.of(ErrorCode.NOT_LEADER, "shard/0", "This broker has no replica of the metadata shard.")
-                    .asException();
+            throw Faults.failed(ErrorCode.NOT_LEADER, "shard/0", "This broker has no replica of the metadata shard.");
         }
         return replica;
     }
@@ -133,8 +133,8 @@ final class MemberCalls implements LocalMember {
     public ClusterImage leadersImage() {
         MetadataReplica replica = metadata();
         if (!replica.leadership().leading()) {
-            throw Fault.of(ErrorCode.NOT_LEADER, "shard/0", "This broker is not the leader of the metadata shard.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.NOT_LEADER, "shard/0", "This broker is not the leader of the metadata shard.");
         }
         return replica.image();
     }
@@ -171,8 +171,7 @@ final class MemberCalls implements LocalMember {
     /** Returns this broker's status. Faults: STOPPING, so that other brokers transfer no leadership to it. */
     private BrokerStatus status() {
         if (isLeaving) {
-            throw Fault.of(ErrorCode.STOPPING, "broker/" + self.peer().broker(), "The broker is stopping.")
-                    .asException();
+            throw Faults.failed(ErrorCode.STOPPING, "broker/" + self.peer().broker(), "The broker is stopping.");
         }
         return new BrokerStatus(
                 self.peer().incarnation(),

@@ -21,8 +21,8 @@ import io.millrace.broker.peer.PeerClient;
 import io.millrace.broker.peer.PeerServer;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.broker.tls.PeerTls;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.LogEnd;
@@ -201,13 +201,12 @@ public final class Membership implements AutoCloseable {
         Formation agreed = seeds.ask(me, newCluster);
         SecurityLevel level = config.tls().security().member(agreed.security());
         if (level != SecurityLevel.OPEN && !tls.peers().isOn()) {
-            throw Fault.of(
-                            ErrorCode.INVALID_CONFIG,
-                            "tls.certificate",
-                            "The cluster is secured, but this broker has no certificate. Create one on the machine that has"
-                                    + " the cluster's ca.key, then restart the broker:"
-                                    + CertificateAdvice.of(List.of(me.peer())))
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.INVALID_CONFIG,
+                    "tls.certificate",
+                    "The cluster is secured, but this broker has no certificate. Create one on the machine that has"
+                            + " the cluster's ca.key, then restart the broker:"
+                            + CertificateAdvice.of(List.of(me.peer())));
         }
         tls.require(level);
         // The formation is on disk before another broker receives it, and before a Raft group starts.
@@ -233,11 +232,10 @@ public final class Membership implements AutoCloseable {
                             tls),
                     exchange);
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.PORT_IN_USE,
-                            "port/" + config.peers().payloadPort(),
-                            e.getMessage() + ". Stop the process that uses the port, or set cluster.payload-port."),
+            throw Faults.failed(
+                    ErrorCode.PORT_IN_USE,
+                    "port/" + config.peers().payloadPort(),
+                    e.getMessage() + ". Stop the process that uses the port, or set cluster.payload-port.",
                     e);
         }
     }

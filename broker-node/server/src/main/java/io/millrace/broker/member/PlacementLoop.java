@@ -13,8 +13,7 @@ import io.millrace.broker.placement.Reconciler;
 import io.millrace.broker.placement.Seat;
 import io.millrace.broker.placement.Spread;
 import io.millrace.broker.placement.Step;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ChangeMembersRequest;
 import io.millrace.internal.v1.CloseReplicaRequest;
@@ -249,11 +248,8 @@ final class PlacementLoop {
                 .map(seat -> {
                     RaftVoter voter = seats.get(seat);
                     if (voter == null) {
-                        throw Fault.of(
-                                        ErrorCode.SHARD_UNAVAILABLE,
-                                        "broker/" + seat.broker(),
-                                        "The address of broker " + seat.broker() + " is not known.")
-                                .asException();
+                        throw Faults.unavailable(
+                                "broker/" + seat.broker(), "The address of broker " + seat.broker() + " is not known.");
                     }
                     return voter;
                 })

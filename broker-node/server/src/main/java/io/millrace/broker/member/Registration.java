@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.peer.PeerClient;
+import io.millrace.common.Faults;
 import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -139,13 +140,12 @@ final class Registration implements AutoCloseable {
     /** Checks the formats in the leader's metadata at the time of the registration. */
     private static void checkFormats(ClusterImage image) {
         if (image.formats() > Formats.NEWEST) {
-            throw Fault.of(
-                            ErrorCode.NEWER_FORMAT,
-                            "cluster/" + image.clusterId(),
-                            "The cluster has used formats " + image.formats()
-                                    + " since its last upgrade was finalized, but this broker supports only formats up to "
-                                    + Formats.NEWEST + ". Upgrade the broker.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.NEWER_FORMAT,
+                    "cluster/" + image.clusterId(),
+                    "The cluster has used formats " + image.formats()
+                            + " since its last upgrade was finalized, but this broker supports only formats up to "
+                            + Formats.NEWEST + ". Upgrade the broker.");
         }
     }
 
@@ -153,12 +153,11 @@ final class Registration implements AutoCloseable {
     private void checkThatNobodyRuns(Peer old) {
         if (peers.hello(old.address(), HELLO_NANOS) instanceof Forming.Answer.Told told
                 && told.member().peer().isSame(old)) {
-            throw Fault.of(
-                            ErrorCode.BROKER_ID_IN_USE,
-                            "broker/" + old.broker(),
-                            "Broker " + old.broker() + " is already running at " + old.address()
-                                    + " with a different data directory. Use another cluster.broker-id for this broker.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.BROKER_ID_IN_USE,
+                    "broker/" + old.broker(),
+                    "Broker " + old.broker() + " is already running at " + old.address()
+                            + " with a different data directory. Use another cluster.broker-id for this broker.");
         }
     }
 

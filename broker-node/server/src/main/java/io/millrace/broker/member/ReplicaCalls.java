@@ -7,8 +7,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.peer.StatusCodec;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.internal.v1.ChangeMembersRequest;
 import io.millrace.internal.v1.ChangeMembersResponse;
 import io.millrace.internal.v1.CloseReplicaRequest;
@@ -94,12 +93,10 @@ record ReplicaCalls(Peer self, OwnReplicas own, ReplicaCopies copies, MetadataVi
     private void checkIsNoMember(int shard) {
         Leadership known = own.leadership(shard);
         if (known != null && known.leaderId() != null && own.shards().incarnation(shard) != self.incarnation()) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            "shard/" + shard,
-                            "The replica on broker " + self.broker()
-                                    + " cannot be closed yet: the leader has not removed it from the shard's replica set.")
-                    .asException();
+            throw Faults.unavailable(
+                    "shard/" + shard,
+                    "The replica on broker " + self.broker()
+                            + " cannot be closed yet: the leader has not removed it from the shard's replica set.");
         }
     }
 
@@ -117,12 +114,10 @@ record ReplicaCalls(Peer self, OwnReplicas own, ReplicaCopies copies, MetadataVi
         }
         ShardEntry entry = view.image().shards().get(shard);
         if (!isShown || entry == null || entry.replicas().contains(self.broker()) != isToBeHere) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            "shard/" + shard,
-                            "The metadata on broker " + self.broker() + " does not confirm that the shard is "
-                                    + (isToBeHere ? "assigned to" : "removed from") + " that broker.")
-                    .asException();
+            throw Faults.unavailable(
+                    "shard/" + shard,
+                    "The metadata on broker " + self.broker() + " does not confirm that the shard is "
+                            + (isToBeHere ? "assigned to" : "removed from") + " that broker.");
         }
     }
 

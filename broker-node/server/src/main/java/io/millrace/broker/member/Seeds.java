@@ -6,8 +6,8 @@ import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.peer.PeerClient;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.HashMap;
 import java.util.List;
@@ -117,7 +117,7 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
             var unused = new CountDownLatch(1).await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(Fault.of(ErrorCode.CANCELLED, "", "Startup was interrupted."), e);
+            throw Faults.failed(ErrorCode.CANCELLED, "", "Startup was interrupted.", e);
         }
     }
 }

@@ -4,8 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.IdBytes;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.internal.v1.BeginCheckpointResponse;
 import io.millrace.internal.v1.ChecksumsOfCheckpointRequest;
 import io.millrace.internal.v1.ChecksumsOfCheckpointResponse;
@@ -65,11 +64,7 @@ public final class CheckpointCalls {
 
     private static ReadCheckpointResponse read(Checkpoints checkpoints, ReadCheckpointRequest request) {
         if (request.getLength() < 0 || request.getLength() > CheckpointFile.CHUNK_BYTES) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            "",
-                            "Invalid length of a checkpoint read: " + request.getLength() + " bytes.")
-                    .asException();
+            throw Faults.invalid("", "Invalid length of a checkpoint read: " + request.getLength() + " bytes.");
         }
         ByteBuffer bytes = ByteBuffer.allocate(request.getLength());
         try {

@@ -18,6 +18,7 @@ import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.tls.PeerTls;
 import io.millrace.broker.verify.CheckSink;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -195,9 +196,8 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
                 return true;
             }));
             if (!isDone.get() && !sink.isCancelled()) {
-                throw Fault.unknown(
-                                ErrorCode.UNKNOWN_OUTCOME, "broker/" + broker, "The broker's response is incomplete.")
-                        .asException();
+                throw Faults.unknown(
+                        ErrorCode.UNKNOWN_OUTCOME, "broker/" + broker, "The broker's response is incomplete.");
             }
         }
     }
@@ -227,11 +227,10 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
             return !bytes.hasRemaining();
         });
         if (!isWhole) {
-            throw Fault.unknown(
-                            ErrorCode.UNKNOWN_OUTCOME,
-                            "broker/" + broker,
-                            "The broker returned an extent of the wrong length.")
-                    .asException();
+            throw Faults.unknown(
+                    ErrorCode.UNKNOWN_OUTCOME,
+                    "broker/" + broker,
+                    "The broker returned an extent of the wrong length.");
         }
         return bytes.flip();
     }

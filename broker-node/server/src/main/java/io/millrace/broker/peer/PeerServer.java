@@ -5,6 +5,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.tls.PeerTls;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -61,13 +62,12 @@ public final class PeerServer implements AutoCloseable {
         try {
             built.start();
         } catch (IOException e) {
-            throw new FaultException(
-                    Fault.of(
-                            ErrorCode.PORT_IN_USE,
-                            "port/" + address.getPort(),
-                            "Cannot listen on " + address.getHostString() + ":" + address.getPort()
-                                    + " for other brokers: " + e.getMessage()
-                                    + ". Stop the process that uses the port, or set cluster.port."),
+            throw Faults.failed(
+                    ErrorCode.PORT_IN_USE,
+                    "port/" + address.getPort(),
+                    "Cannot listen on " + address.getHostString() + ":" + address.getPort()
+                            + " for other brokers: " + e.getMessage()
+                            + ". Stop the process that uses the port, or set cluster.port.",
                     e);
         }
         peers.server = built;
@@ -85,8 +85,7 @@ public final class PeerServer implements AutoCloseable {
     private ClusterImage leadersImage() {
         LocalMember open = calls;
         if (open == null) {
-            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/0", "The broker is starting. Try again.")
-                    .asException();
+            throw Faults.unavailable("shard/0", "The broker is starting. Try again.");
         }
         return open.leadersImage();
     }

@@ -11,7 +11,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.verify.CheckSink;
-import io.millrace.error.ErrorCode;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.CheckReplicaPart;
 import io.millrace.internal.v1.CheckReplicaRequest;
@@ -85,11 +85,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     private LocalMember calls() {
         LocalMember open = calls.get();
         if (open == null) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            "broker/" + self.get().peer().broker(),
-                            "The broker is starting. Try again.")
-                    .asException();
+            throw Faults.unavailable("broker/" + self.get().peer().broker(), "The broker is starting. Try again.");
         }
         return open;
     }
@@ -110,8 +106,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
             try {
                 caller = MemberCodec.decode(request.getSender());
             } catch (IllegalArgumentException e) {
-                throw Fault.of(ErrorCode.INVALID_REQUEST, "", "Malformed Hello request: " + e.getMessage())
-                        .asException();
+                throw Faults.invalid("", "Malformed Hello request: " + e.getMessage());
             }
             LocalMember open = calls.get();
             Fault refusal = open == null ? null : open.checkMembership(caller);

@@ -25,8 +25,8 @@ import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.repair.OtherReplicas;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
+import io.millrace.common.Faults;
 import io.millrace.common.Threads;
-import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.MetadataEntry;
 import java.time.Duration;
@@ -140,8 +140,7 @@ final class ClusterMember implements ClusterRole {
     private MetadataChange changeAsLeader(MetadataEntry.Builder entry) {
         ActiveMember member = active;
         if (member == null) {
-            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/0", "The broker is starting. Try again.")
-                    .asException();
+            throw Faults.unavailable("shard/0", "The broker is starting. Try again.");
         }
         return member.change(entry);
     }

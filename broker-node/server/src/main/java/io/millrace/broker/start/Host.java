@@ -21,8 +21,8 @@ import io.millrace.broker.ops.OpsServer;
 import io.millrace.broker.ops.Readiness;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.tls.BrokerTls;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
@@ -116,21 +116,19 @@ public record Host(
     /** A data directory belongs either to a standalone broker or to a cluster member, and that never changes. */
     private static void checkMode(DataDirectory directory, boolean isStandalone) {
         if (directory.formation() != null && isStandalone) {
-            throw Fault.of(
-                            ErrorCode.INVALID_CONFIG,
-                            directory.root().toString(),
-                            "The data directory belongs to a member of cluster "
-                                    + directory.identity().clusterId()
-                                    + ", but cluster.seeds is empty. Set cluster.seeds.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.INVALID_CONFIG,
+                    directory.root().toString(),
+                    "The data directory belongs to a member of cluster "
+                            + directory.identity().clusterId()
+                            + ", but cluster.seeds is empty. Set cluster.seeds.");
         }
         if (directory.formation() == null && directory.hadShards() && !isStandalone) {
-            throw Fault.of(
-                            ErrorCode.WRONG_CLUSTER,
-                            directory.root().toString(),
-                            "The data directory belongs to a standalone broker, which cannot become a member of a cluster."
-                                    + " Remove cluster.seeds, or choose an empty directory (--data).")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.WRONG_CLUSTER,
+                    directory.root().toString(),
+                    "The data directory belongs to a standalone broker, which cannot become a member of a cluster."
+                            + " Remove cluster.seeds, or choose an empty directory (--data).");
         }
     }
 

@@ -4,8 +4,8 @@ import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,12 +89,10 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
             while (!own.leads(ShardEntry.METADATA_SHARD)) {
                 long left = deadline - nanos.getAsLong();
                 if (left <= 0 || !metadataLed.tryAcquire(left, TimeUnit.NANOSECONDS)) {
-                    throw Fault.of(
-                                    ErrorCode.SHARD_UNAVAILABLE,
-                                    "shard/0",
-                                    "The metadata shard did not elect a leader within " + TIMEOUT
-                                            + ". See the log above for the cause.")
-                            .asException();
+                    throw Faults.unavailable(
+                            "shard/0",
+                            "The metadata shard did not elect a leader within " + TIMEOUT
+                                    + ". See the log above for the cause.");
                 }
             }
         } catch (InterruptedException e) {
@@ -122,6 +120,6 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
 
     private static FaultException cutOff(String resource, InterruptedException cause) {
         Thread.currentThread().interrupt();
-        return new FaultException(Fault.of(ErrorCode.CANCELLED, resource, "Startup was interrupted."), cause);
+        return Faults.failed(ErrorCode.CANCELLED, resource, "Startup was interrupted.", cause);
     }
 }

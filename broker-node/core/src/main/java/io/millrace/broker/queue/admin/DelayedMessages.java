@@ -10,8 +10,7 @@ import io.millrace.broker.queue.source.Loaded;
 import io.millrace.broker.queue.source.MessageTerms;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.RecordSource;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.shard.Shard;
@@ -92,7 +91,6 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
     }
 
     private static FaultException refused(String queue, String message) {
-        return Fault.of(ErrorCode.INVALID_REQUEST, QueueEntry.resource(queue), message)
-                .asException();
+        return Faults.invalid(QueueEntry.resource(queue), message);
     }
 }

@@ -7,8 +7,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.source.MessageTerms;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
@@ -87,7 +86,6 @@ public record ParkedKeys(QueueAdmin admin) {
     }
 
     private static FaultException refused(String queue, String message) {
-        return Fault.of(ErrorCode.INVALID_REQUEST, QueueEntry.resource(queue), message)
-                .asException();
+        return Faults.invalid(QueueEntry.resource(queue), message);
     }
 }

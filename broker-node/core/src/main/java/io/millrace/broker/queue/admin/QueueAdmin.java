@@ -16,6 +16,7 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.source.StrictQueues;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -124,11 +125,10 @@ public record QueueAdmin(
             QueueResult result = execute(
                     shard, new OnQueue(topic.id(), OnQueue.ALL, queue.id(), change), queue.resource(), deadlineNanos);
             if (result instanceof QueueResult.Unknown && change instanceof QueueChange.Attach) {
-                throw Fault.of(
-                                ErrorCode.TOPIC_NOT_READY,
-                                topic.resource(),
-                                "The topic's partitions have not been created yet.")
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.TOPIC_NOT_READY,
+                        topic.resource(),
+                        "The topic's partitions have not been created yet.");
             }
         }
     }
@@ -170,11 +170,10 @@ public record QueueAdmin(
             caller.require(Operation.READ, Resource.queue(name));
         }
         if (settings.leaseMillis() != known.queue().settings().leaseMillis()) {
-            throw Fault.of(
-                            ErrorCode.INVALID_CONFIG,
-                            known.queue().resource(),
-                            "lease_millis cannot be changed after the queue is created, because workers may hold leases of that duration.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.INVALID_CONFIG,
+                    known.queue().resource(),
+                    "lease_millis cannot be changed after the queue is created, because workers may hold leases of that duration.");
         }
         metadata.topics().putQueue(known.topic().id(), known.queue().withSettings(settings));
         return get(caller, name);
@@ -261,11 +260,10 @@ public record QueueAdmin(
                 .mapToLong(standing -> standing.mark().counts().dead())
                 .sum();
         if (dead > 0) {
-            throw Fault.of(
-                            ErrorCode.QUEUE_NOT_EMPTY,
-                            known.queue().resource(),
-                            "The queue has " + dead + " dead messages. Redrive them, or force the deletion.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.QUEUE_NOT_EMPTY,
+                    known.queue().resource(),
+                    "The queue has " + dead + " dead messages. Redrive them, or force the deletion.");
         }
     }
 
@@ -324,11 +322,10 @@ public record QueueAdmin(
             QueueMark mark = shard.queues().mark(id, known.queue().id());
             PartitionStatus status = shard.partition(id);
             if (mark == null || status == null) {
-                throw Fault.of(
-                                ErrorCode.QUEUE_NOT_READY,
-                                Topic.resource(known.topic().name(), number),
-                                "The queue has not been created on this partition yet.")
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.QUEUE_NOT_READY,
+                        Topic.resource(known.topic().name(), number),
+                        "The queue has not been created on this partition yet.");
             }
             return new Standing(number, null, leader, mark, status.logEnd());
         } catch (FaultException e) {
@@ -379,11 +376,9 @@ public record QueueAdmin(
         int shardId = Partitions.shardOf(known.topic(), number);
         Shard shard = partitions.replica(shardId);
         if (shard == null) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            Topic.resource(known.topic().name(), number),
-                            "This broker has no replica of the partition. Send the request to another broker.")
-                    .asException();
+            throw Faults.unavailable(
+                    Topic.resource(known.topic().name(), number),
+                    "This broker has no replica of the partition. Send the request to another broker.");
         }
         return shard;
     }

@@ -12,8 +12,8 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -61,11 +61,10 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
     private Named declared(NewTopic wanted, QueueEntry queue) {
         Topic topic = topics.metadata().image().topic(wanted.id());
         if (topic == null) {
-            throw Fault.of(
-                            ErrorCode.UNKNOWN_QUEUE,
-                            queue.resource(),
-                            "The queue was created, but another client has already deleted it.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_QUEUE,
+                    queue.resource(),
+                    "The queue was created, but another client has already deleted it.");
         }
         return new Named(topic, queue);
     }
@@ -73,11 +72,10 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
     private Named createInSteps(
             Caller caller, Topics.Request topic, String name, Settings settings, long deadlineNanos) {
         if (topics.metadata().image().queueTopic(caller.qualify(name)) != null) {
-            throw Fault.of(
-                            ErrorCode.QUEUE_ALREADY_EXISTS,
-                            QueueEntry.resource(name),
-                            "A queue with this name already exists.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.QUEUE_ALREADY_EXISTS,
+                    QueueEntry.resource(name),
+                    "A queue with this name already exists.");
         }
         topics.create(caller, topic, false, deadlineNanos);
         try {
@@ -108,12 +106,10 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
         }
         if (topic.queues().values().stream()
                 .anyMatch(other -> !other.id().equals(known.queue().id()))) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            known.queue().resource(),
-                            "Cannot delete the queue with its topic: topic " + topic.name()
-                                    + " has other queues. Delete the queue without its topic.")
-                    .asException();
+            throw Faults.invalid(
+                    known.queue().resource(),
+                    "Cannot delete the queue with its topic: topic " + topic.name()
+                            + " has other queues. Delete the queue without its topic.");
         }
         return isOneCommand()
                         && topic.state() == Topic.State.LIVE

@@ -7,7 +7,7 @@ import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.name.Namespace;
-import io.millrace.broker.rpc.call.Errors;
+import io.millrace.common.Faults;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AccessRule;
@@ -29,8 +29,7 @@ final class AccessWire {
             case PASSWORD -> User.Method.PASSWORD;
             case CERTIFICATE -> User.Method.CERTIFICATE;
             case OIDC -> User.Method.OIDC;
-            case UNRECOGNIZED ->
-                throw Errors.invalid("", "Unknown authentication method.").asException();
+            case UNRECOGNIZED -> throw Faults.invalid("", "Unknown authentication method.");
         };
     }
 
@@ -114,14 +113,14 @@ final class AccessWire {
 
     static Resource.Kind kind(AccessResourceKind kind) {
         if (kind == AccessResourceKind.UNRECOGNIZED || kind.getNumber() == 0) {
-            throw Errors.invalid("", "The resource type is missing or unknown.").asException();
+            throw Faults.invalid("", "The resource type is missing or unknown.");
         }
         return Resource.Kind.valueOf(kind.name().substring(PREFIX.length()));
     }
 
     static Operation operation(AccessOperation operation) {
         if (operation == AccessOperation.UNRECOGNIZED || operation.getNumber() == 0) {
-            throw Errors.invalid("", "The operation is missing or unknown.").asException();
+            throw Faults.invalid("", "The operation is missing or unknown.");
         }
         return Operation.valueOf(operation.name().substring(PREFIX.length()));
     }

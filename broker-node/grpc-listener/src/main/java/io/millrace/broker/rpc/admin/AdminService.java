@@ -35,6 +35,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.RetentionOutlook;
@@ -166,12 +167,11 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     /** Checks the length of a list before any work is done for its elements. */
     private static void requireAtMost(int max, int count, String field, String resource) {
         if (count > max) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            resource,
-                            "The request has " + count + " elements in '" + field + "'. The maximum is " + max + ".",
-                            new Fault.LimitHit(field, max, count))
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.INVALID_REQUEST,
+                    resource,
+                    "The request has " + count + " elements in '" + field + "'. The maximum is " + max + ".",
+                    new Fault.LimitHit(field, max, count));
         }
     }
 
@@ -182,10 +182,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             case MODULO -> Placement.MODULO;
             case CLIENT -> Placement.CLIENT;
             case UNRECOGNIZED ->
-                throw Errors.invalid(
-                                Topic.resource(request.getName()),
-                                "This broker does not support placement " + request.getPlacementValue() + ".")
-                        .asException();
+                throw Faults.invalid(
+                        Topic.resource(request.getName()),
+                        "This broker does not support placement " + request.getPlacementValue() + ".");
         };
     }
 
@@ -230,8 +229,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         Unary.answer(responses, errors, () -> {
             Topic topic = partitions.topic(Callers.current(), request.getName());
             if (request.getFromPartition() < 0 || request.getMaxPartitions() < 0) {
-                throw Errors.invalid(topic.resource(), "from_partition and max_partitions must not be negative.")
-                        .asException();
+                throw Faults.invalid(topic.resource(), "from_partition and max_partitions must not be negative.");
             }
             Numbers wanted = Numbers.of(request.getFromPartition(), request.getMaxPartitions());
             return DescribeTopicResponse.newBuilder()
@@ -478,10 +476,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 yield List.of();
             }
             case BROKER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
-                throw Errors.invalid(
-                                "broker/" + broker,
-                                "This broker does not support broker change type " + request.getChangeValue() + ".")
-                        .asException();
+                throw Faults.invalid(
+                        "broker/" + broker,
+                        "This broker does not support broker change type " + request.getChangeValue() + ".");
         };
     }
 

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.common.Faults;
 import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.EraseRecordsResponse;
@@ -64,8 +65,7 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
                         telling);
             }
             case TARGET_NOT_SET ->
-                throw Errors.invalid(topic.resource(), "The request must specify a key or a record to erase.")
-                        .asException();
+                throw Faults.invalid(topic.resource(), "The request must specify a key or a record to erase.");
         };
     }
 

@@ -9,6 +9,7 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.verify.Verification;
+import io.millrace.common.Faults;
 import io.millrace.internal.v1.DamagedRun;
 import io.millrace.storage.log.SegmentName;
 import io.millrace.v1.DamagedExtent;
@@ -24,8 +25,7 @@ public record VerifyCalls(Verification verification, Partitions partitions, Erro
         responses.setOnCancelHandler(() -> {}); // the listener checks for cancellation
         try {
             if (request.getBytesPerSecond() < 0) {
-                throw Errors.invalid("", "bytes_per_second must not be negative.")
-                        .asException();
+                throw Faults.invalid("", "bytes_per_second must not be negative.");
             }
             Topic topic = request.getTopic().isEmpty() ? null : partitions.topic(Callers.current(), request.getTopic());
             verification.run(

@@ -20,6 +20,7 @@ import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.ClientCertificate;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -155,11 +156,8 @@ public final class Callers implements ServerInterceptor {
 
     /** Returns the refusal of a call without a login. */
     public static FaultException loginRequired() {
-        return Fault.of(
-                        ErrorCode.UNAUTHENTICATED,
-                        "",
-                        "The broker requires a login, but the request has no credentials.")
-                .asException();
+        return Faults.failed(
+                ErrorCode.UNAUTHENTICATED, "", "The broker requires a login, but the request has no credentials.");
     }
 
     /** @param requested null: the client names no namespace */

@@ -18,6 +18,7 @@ import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.common.Faults;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.ClaimResponse;
 import io.millrace.v1.FetchRequest;
@@ -113,19 +114,17 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
     private static RecordMessages messages(SubscribeRequest request) {
         if (request.getWhereCount() > MAX_FILTERS) {
-            throw Errors.invalid(
-                            Topic.resource(request.getTopic()),
-                            "A subscription can have at most " + MAX_FILTERS + " filters, but this one has "
-                                    + request.getWhereCount() + ".")
-                    .asException();
+            throw Faults.invalid(
+                    Topic.resource(request.getTopic()),
+                    "A subscription can have at most " + MAX_FILTERS + " filters, but this one has "
+                            + request.getWhereCount() + ".");
         }
         List<SubscriptionFilter> matches = request.getWhereList().stream()
                 .map(filter -> new SubscriptionFilter(filter.getKey(), ImmutableSet.copyOf(filter.getValuesList())))
                 .toList();
         if (request.getLimit() < 0) {
-            throw Errors.invalid(
-                            Topic.resource(request.getTopic()), "The limit must not be negative. Use 0 for no limit.")
-                    .asException();
+            throw Faults.invalid(
+                    Topic.resource(request.getTopic()), "The limit must not be negative. Use 0 for no limit.");
         }
         return new RecordMessages(
                 request.getTopic(),

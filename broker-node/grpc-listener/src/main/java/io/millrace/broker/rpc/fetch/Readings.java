@@ -11,6 +11,7 @@ import io.millrace.broker.forward.Reading;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.WireBytes;
+import io.millrace.common.Faults;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -52,11 +53,10 @@ record Readings(
 
     private FetchQuery query(FetchRequest request) {
         if (request.getPartsCount() > MAX_PARTS) {
-            throw Errors.invalid(
-                            "",
-                            "A fetch request can have at most " + MAX_PARTS + " parts, but this one has "
-                                    + request.getPartsCount() + ".")
-                    .asException();
+            throw Faults.invalid(
+                    "",
+                    "A fetch request can have at most " + MAX_PARTS + " parts, but this one has "
+                            + request.getPartsCount() + ".");
         }
         List<FetchQuery.Part> parts = new ArrayList<>(request.getPartsCount());
         for (FetchPart part : request.getPartsList()) {

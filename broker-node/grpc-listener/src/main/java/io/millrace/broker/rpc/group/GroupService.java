@@ -27,7 +27,7 @@ import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.Unary;
-import io.millrace.error.ErrorCode;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.Subscription.Start;
@@ -142,7 +142,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     public int count(Caller caller) {
         ListGroupsResponse all = Callers.as(caller, () -> list(ListGroupsRequest.getDefaultInstance()));
         if (all.getProblemsCount() > 0) {
-            throw Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", all.getProblems(0)).asException();
+            throw Faults.unavailable("", all.getProblems(0));
         }
         return all.getGroupsCount();
     }
@@ -325,10 +325,9 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                 value = wallClock.millis() - request.getBackMillis();
             }
             default ->
-                throw Errors.invalid(
-                                GroupName.resource(request.getGroup()),
-                                "The request must specify a target position: set point or back_millis.")
-                        .asException();
+                throw Faults.invalid(
+                        GroupName.resource(request.getGroup()),
+                        "The request must specify a target position: set point or back_millis.");
         }
         ResetGroupResponse.Builder response = ResetGroupResponse.newBuilder();
         groups.admin()

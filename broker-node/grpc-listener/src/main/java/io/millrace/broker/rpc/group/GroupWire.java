@@ -13,8 +13,8 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.GroupName;
-import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.WireBytes;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Subscription.Start;
@@ -48,33 +48,27 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
     Joining joining(JoinRequest.Hello hello, String host) {
         String resource = GroupName.resource(hello.getGroup());
         if (hello.getTopicsCount() == 0 || hello.getTopicsCount() > MAX_TOPICS) {
-            throw Errors.invalid(resource, "A group member must subscribe to between 1 and " + MAX_TOPICS + " topics.")
-                    .asException();
+            throw Faults.invalid(resource, "A group member must subscribe to between 1 and " + MAX_TOPICS + " topics.");
         }
         if (hello.getInstance().length() > LONGEST_NAME
                 || hello.getClientId().length() > LONGEST_NAME
                 || hello.getRack().length() > LONGEST_NAME) {
-            throw Errors.invalid(
-                            resource,
-                            "instance, client_id and rack must not be longer than " + LONGEST_NAME + " characters.")
-                    .asException();
+            throw Faults.invalid(
+                    resource, "instance, client_id and rack must not be longer than " + LONGEST_NAME + " characters.");
         }
         if (!Stream.of(hello.getInstance(), hello.getClientId(), hello.getRack())
                 .allMatch(GroupWire::isPrintable)) {
-            throw Errors.invalid(
-                            resource,
-                            "instance, client_id and rack must not contain line breaks or control characters.")
-                    .asException();
+            throw Faults.invalid(
+                    resource, "instance, client_id and rack must not contain line breaks or control characters.");
         }
         long timeout = hello.getSessionTimeoutMillis() == 0
                 ? GroupCore.SESSION_TIMEOUT.toMillis()
                 : Integer.toUnsignedLong(hello.getSessionTimeoutMillis());
         if (timeout < SHORTEST_SESSION_MILLIS || timeout > LONGEST_SESSION_MILLIS) {
-            throw Errors.invalid(
-                            resource,
-                            "session_timeout_millis must be between " + SHORTEST_SESSION_MILLIS + " and "
-                                    + LONGEST_SESSION_MILLIS + ", or 0 for the default.")
-                    .asException();
+            throw Faults.invalid(
+                    resource,
+                    "session_timeout_millis must be between " + SHORTEST_SESSION_MILLIS + " and "
+                            + LONGEST_SESSION_MILLIS + ", or 0 for the default.");
         }
         UUID member = WireBytes.idOrNull(hello.getMemberId(), "member_id");
         StartPoint start = hello.getStart();
@@ -140,8 +134,7 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
     private static PartitionId partition(ByteString topic, int number) {
         UUID id = WireBytes.idOrNull(topic, "topic_id");
         if (id == null || number < 0) {
-            throw Errors.invalid("", "A partition must have a 16-byte topic_id and a non-negative partition number.")
-                    .asException();
+            throw Faults.invalid("", "A partition must have a 16-byte topic_id and a non-negative partition number.");
         }
         return new PartitionId(id, number);
     }

@@ -17,6 +17,7 @@ import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -109,8 +110,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
 
     private void join(JoinRequest request) {
         if (!request.hasHello()) {
-            throw Errors.invalid("", "The first message on a Join stream must be Hello.")
-                    .asException();
+            throw Faults.invalid("", "The first message on a Join stream must be Hello.");
         }
         group = request.getHello().getGroup();
         topics = List.copyOf(request.getHello().getTopicsList());
@@ -137,13 +137,10 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
                         GroupWire.held(request.getReleased().getPartitionsList()),
                         GroupWire.held(request.getReleased().getFencedList()));
             case LEAVE -> member.left();
-            case HELLO ->
-                throw Errors.invalid("", "Hello can be sent only once per stream.")
-                        .asException();
+            case HELLO -> throw Faults.invalid("", "Hello can be sent only once per stream.");
             case MESSAGE_NOT_SET ->
-                throw Errors.invalid(
-                                "", "The message is empty, or uses a newer protocol version than this broker supports.")
-                        .asException();
+                throw Faults.invalid(
+                        "", "The message is empty, or uses a newer protocol version than this broker supports.");
         }
     }
 

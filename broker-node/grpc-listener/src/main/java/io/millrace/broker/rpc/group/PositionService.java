@@ -16,6 +16,7 @@ import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.call.WireBytes;
+import io.millrace.common.Faults;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.v1.ClaimRequest;
@@ -68,10 +69,9 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     private ClaimResponse claimHere(ClaimRequest request) {
         UUID member = WireBytes.idOrNull(request.getMemberId(), "member_id");
         if (member == null) {
-            throw Errors.invalid(
-                            GroupName.resource(request.getGroup()),
-                            "member_id is required. It must be a 16-byte ID chosen by the member.")
-                    .asException();
+            throw Faults.invalid(
+                    GroupName.resource(request.getGroup()),
+                    "member_id is required. It must be a 16-byte ID chosen by the member.");
         }
         List<Positions.ClaimPart> parts = request.getPartsList().stream()
                 .map(part -> new Positions.ClaimPart(part.getTopic(), part.getPartition(), part.getOwnerEpoch()))

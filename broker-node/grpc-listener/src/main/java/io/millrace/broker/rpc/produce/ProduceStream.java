@@ -15,6 +15,7 @@ import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.WireBytes;
 import io.millrace.broker.rpc.transport.RequestMemory;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.MessageArrays;
 import io.millrace.replication.Appended;
@@ -143,10 +144,9 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
     private CompletableFuture<ProduceResult> append(ProducePart part, long deadlineNanos) {
         try {
             if (!part.getFacts().isEmpty() || part.getExpectedEndOffset() < 0) {
-                throw Errors.invalid(
-                                resource(part),
-                                "The reserved field 'facts' must be empty, and expected_end_offset must not be negative.")
-                        .asException();
+                throw Faults.invalid(
+                        resource(part),
+                        "The reserved field 'facts' must be empty, and expected_end_offset must not be negative.");
             }
             return appends.append(
                             order,

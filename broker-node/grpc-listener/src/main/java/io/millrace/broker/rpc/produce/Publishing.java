@@ -14,6 +14,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.transport.RequestMemory;
+import io.millrace.common.Faults;
 import io.millrace.record.RecordHeader;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.v1.CommitPart;
@@ -92,10 +93,9 @@ public record Publishing(
         Map<Integer, Long> ends = new HashMap<>();
         for (ExpectedEnd each : request.getExpectedEndsList()) {
             if (each.getOffset() < 0 || ends.put(each.getPartition(), each.getOffset()) != null) {
-                throw Errors.invalid(
-                                Topic.resource(request.getTopic(), each.getPartition()),
-                                "An expected end offset must not be negative, and can be specified only once per partition.")
-                        .asException();
+                throw Faults.invalid(
+                        Topic.resource(request.getTopic(), each.getPartition()),
+                        "An expected end offset must not be negative, and can be specified only once per partition.");
             }
         }
         return new JointRequest(
@@ -154,10 +154,9 @@ public record Publishing(
             return null;
         }
         if (request.getSequence() < 0) {
-            throw Errors.invalid(
-                            Topic.resource(request.getTopic()),
-                            "The sequence number must not be negative, but is " + request.getSequence() + ".")
-                    .asException();
+            throw Faults.invalid(
+                    Topic.resource(request.getTopic()),
+                    "The sequence number must not be negative, but is " + request.getSequence() + ".");
         }
         return NumberedRequest.of(request.getProducer(), request.getSequence());
     }

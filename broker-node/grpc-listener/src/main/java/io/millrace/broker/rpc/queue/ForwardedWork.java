@@ -11,6 +11,7 @@ import io.millrace.broker.queue.worker.RelayMemory;
 import io.millrace.broker.queue.worker.Reservation;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.v1.WorkRequest;
@@ -60,9 +61,8 @@ final class ForwardedWork extends DeliveryStream implements StreamRelay.Back<Wor
                 relay = others.work(broker, this);
             }
             if (request.hasReserved()) {
-                throw Errors.invalid(
-                                "", "Clients must not send a Reserved message; only brokers send it to each other.")
-                        .asException();
+                throw Faults.invalid(
+                        "", "Clients must not send a Reserved message; only brokers send it to each other.");
             }
             isPaused.set(true);
             pass(

@@ -33,6 +33,7 @@ import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.v1.AlterQueueRequest;
 import io.millrace.v1.AlterQueueResponse;
@@ -166,8 +167,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     private static Numbers numbers(String queue, int from, int most) {
         if (from < 0 || most < 0) {
-            throw Errors.invalid(QueueEntry.resource(queue), "from_partition and max_partitions must not be negative.")
-                    .asException();
+            throw Faults.invalid(QueueEntry.resource(queue), "from_partition and max_partitions must not be negative.");
         }
         return Numbers.of(from, most);
     }
@@ -224,10 +224,9 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         Unary.answerLater(responses, errors, () -> {
             int limit = request.getLimit() == 0 ? USUAL_PAGE : request.getLimit();
             if (limit < 1 || limit > LARGEST_PAGE || request.getFromOffset() < 0) {
-                throw Errors.invalid(
-                                "queue/" + request.getQueue(),
-                                "The limit must be between 1 and 1,000, and the offset must not be negative.")
-                        .asException();
+                throw Faults.invalid(
+                        "queue/" + request.getQueue(),
+                        "The limit must be between 1 and 1,000, and the offset must not be negative.");
             }
             return queues.browser()
                     .browse(
@@ -258,11 +257,10 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             if (request.getLimit() < 0
                     || request.getFromOffset() < 0
                     || ((request.getOffsetsCount() > 0 || request.getFromOffset() > 0) && !request.hasPartition())) {
-                throw Errors.invalid(
-                                "queue/" + request.getQueue(),
-                                "limit and from_offset must not be negative, and offsets can be specified only together"
-                                        + " with a partition.")
-                        .asException();
+                throw Faults.invalid(
+                        "queue/" + request.getQueue(),
+                        "limit and from_offset must not be negative, and offsets can be specified only together"
+                                + " with a partition.");
             }
             DeadMessages.Selection selection = new DeadMessages.Selection(
                     partition(request.getQueue(), request.hasPartition(), request.getPartition()),
@@ -311,18 +309,16 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             case POINT -> StartPoints.of(request.getPoint(), new Fetches.StartPoint.AtEnd());
             case BACK_MILLIS -> new Fetches.StartPoint.AtTime(wallClock.millis() - request.getBackMillis());
             case TO_NOT_SET ->
-                throw Errors.invalid(
-                                QueueEntry.resource(request.getQueue()),
-                                "The request must specify a target position: set point or back_millis.")
-                        .asException();
+                throw Faults.invalid(
+                        QueueEntry.resource(request.getQueue()),
+                        "The request must specify a target position: set point or back_millis.");
         };
     }
 
     /** Returns the partition number; -1: all partitions. */
     private static int partition(String queue, boolean isNamed, int number) {
         if (isNamed && number < 0) {
-            throw Errors.invalid(QueueEntry.resource(queue), "The partition number must not be negative.")
-                    .asException();
+            throw Faults.invalid(QueueEntry.resource(queue), "The partition number must not be negative.");
         }
         return isNamed ? number : -1;
     }
@@ -347,10 +343,9 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                     .messages();
         }
         if (!request.getReason().isEmpty()) {
-            throw Errors.invalid(
-                            QueueEntry.resource(request.getQueue()),
-                            "A reason filter can be used only when purging dead messages.")
-                    .asException();
+            throw Faults.invalid(
+                    QueueEntry.resource(request.getQueue()),
+                    "A reason filter can be used only when purging dead messages.");
         }
         return new QueueHistory(admin())
                 .purge(
@@ -403,10 +398,9 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         boolean isMoved = request.getToCase() == PostponeMessageRequest.ToCase.DELAY_MILLIS;
         if (request.getOffset() < 0
                 || (isMoved ? !QueueWire.isDelay(request.getDelayMillis()) : !request.getCancel())) {
-            throw Errors.invalid(
-                            QueueEntry.resource(queue),
-                            "The request must have a non-negative offset, and either a delay of 0 to 366 days or cancel.")
-                    .asException();
+            throw Faults.invalid(
+                    QueueEntry.resource(queue),
+                    "The request must have a non-negative offset, and either a delay of 0 to 366 days or cancel.");
         }
         if (isMoved) {
             delayed.postpone(

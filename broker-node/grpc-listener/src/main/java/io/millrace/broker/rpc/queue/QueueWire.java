@@ -11,6 +11,7 @@ import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.record.LogRecord;
 import io.millrace.record.RecordHeader;
@@ -77,8 +78,7 @@ final class QueueWire {
                     case LINEAR -> Backoff.LINEAR;
                     case EXPONENTIAL -> Backoff.EXPONENTIAL;
                     case RETRY_BACKOFF_UNSPECIFIED, UNRECOGNIZED ->
-                        throw Errors.invalid("", "The retry backoff type is missing, or not supported by this broker.")
-                                .asException();
+                        throw Faults.invalid("", "The retry backoff type is missing, or not supported by this broker.");
                 },
                 all.getRetryDelayMillis(),
                 wire.hasMaxRetryDelayMillis()
@@ -171,27 +171,24 @@ final class QueueWire {
             case REJECT -> Kind.REJECT;
             case EXTEND -> Kind.EXTEND;
             case SETTLE_AS_UNSPECIFIED, UNRECOGNIZED ->
-                throw Errors.invalid("", "The settlement type is missing or unknown.")
-                        .asException();
+                throw Faults.invalid("", "The settlement type is missing or unknown.");
         };
         long delay = wire.hasDelayMillis() ? wire.getDelayMillis() : -1;
         if (wire.getOffset() < 0 || wire.getAttempt() < 1 || delay < -1 || delay > LONGEST_DELAY_MILLIS) {
-            throw Errors.invalid(
-                            "",
-                            "A settlement must have the offset and attempt number of its delivery, and any delay"
-                                    + " must be between 0 and 366 days.")
-                    .asException();
+            throw Faults.invalid(
+                    "",
+                    "A settlement must have the offset and attempt number of its delivery, and any delay"
+                            + " must be between 0 and 366 days.");
         }
         long to = wire.hasToOffset() ? wire.getToOffset() : wire.getOffset() + 1;
         boolean isRun = to != wire.getOffset() + 1;
         if (to <= wire.getOffset()
                 || to - wire.getOffset() > Settling.MOST
                 || (isRun && (kind != Kind.ACK || wire.getAttempt() != 1))) {
-            throw Errors.invalid(
-                            "",
-                            "A range settlement must be an ACK of attempt 1, and must cover between 1 and "
-                                    + Settling.MOST + " messages.")
-                    .asException();
+            throw Faults.invalid(
+                    "",
+                    "A range settlement must be an ACK of attempt 1, and must cover between 1 and " + Settling.MOST
+                            + " messages.");
         }
         return new Settling(
                 kind, wire.getPartition(), wire.getOffset(), to, wire.getAttempt(), delay, wire.getReason());

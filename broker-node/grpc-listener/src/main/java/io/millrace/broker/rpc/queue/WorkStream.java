@@ -17,6 +17,7 @@ import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.v1.Endpoint;
@@ -106,12 +107,11 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
 
     private void join(WorkRequest request) {
         if (!request.hasHello()) {
-            throw Errors.invalid("", "The first message on a Work stream must be Hello.")
-                    .asException();
+            throw Faults.invalid("", "The first message on a Work stream must be Hello.");
         }
         WorkRequest.Hello hello = request.getHello();
         if (!hello.getSessionId().isEmpty() && hello.getSessionId().size() != IdBytes.LENGTH) {
-            throw Errors.invalid("", "The session ID must be 16 bytes long.").asException();
+            throw Faults.invalid("", "The session ID must be 16 bytes long.");
         }
         id = hello.getSessionId().isEmpty()
                 ? new UUID(random.nextLong(), random.nextLong())
@@ -158,10 +158,9 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
             case CREDIT -> {
                 WorkRequest.Credit credit = request.getCredit();
                 if (credit.getMessages() < 0 || credit.getBytes() < 0) {
-                    throw Errors.invalid(
-                                    "",
-                                    "The flow control credit must not be negative. To withdraw credit, send a Drain message.")
-                            .asException();
+                    throw Faults.invalid(
+                            "",
+                            "The flow control credit must not be negative. To withdraw credit, send a Drain message.");
                 }
                 worker.credit(credit.getMessages(), credit.getBytes());
             }
@@ -179,24 +178,20 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
                     relayed.reserved(request.getReserved().getId());
                 }
             }
-            case HELLO ->
-                throw Errors.invalid("", "Hello can be sent only once per stream.")
-                        .asException();
+            case HELLO -> throw Faults.invalid("", "Hello can be sent only once per stream.");
             case MESSAGE_NOT_SET ->
-                throw Errors.invalid(
-                                "", "The message is empty, or uses a newer protocol version than this broker supports.")
-                        .asException();
+                throw Faults.invalid(
+                        "", "The message is empty, or uses a newer protocol version than this broker supports.");
         }
     }
 
     private void settle(QueueDispatch.Session worker, WorkRequest.Settle settle) {
         int count = settle.getSettlementsCount();
         if (count < 1 || count > MAX_SETTLEMENTS) {
-            throw Errors.invalid(
-                            "",
-                            "A request must contain between 1 and " + MAX_SETTLEMENTS
-                                    + " settlements, but this one has " + count + ".")
-                    .asException();
+            throw Faults.invalid(
+                    "",
+                    "A request must contain between 1 and " + MAX_SETTLEMENTS + " settlements, but this one has "
+                            + count + ".");
         }
         List<Settling> wanted =
                 settle.getSettlementsList().stream().map(QueueWire::settling).toList();

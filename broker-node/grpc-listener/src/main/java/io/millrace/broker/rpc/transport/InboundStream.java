@@ -6,7 +6,7 @@ import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Upload;
 import io.millrace.broker.buffer.ByteQueue;
 import io.millrace.broker.buffer.ConnectionBuffers;
-import io.millrace.broker.rpc.call.Errors;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.netty.buffer.ByteBuf;
@@ -333,7 +333,7 @@ final class InboundStream {
     }
 
     private static FaultException invalid(String message) {
-        return Errors.invalid("", message).asException();
+        return Faults.invalid("", message);
     }
 
     private void refuse(Fault fault) {

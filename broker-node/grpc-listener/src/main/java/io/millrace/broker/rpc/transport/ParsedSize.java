@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -90,7 +91,7 @@ public final class ParsedSize {
     }
 
     private static FaultException refusal(String message, Fault.LimitHit limit) {
-        return Fault.of(ErrorCode.INVALID_REQUEST, "", message, limit).asException();
+        return Faults.failed(ErrorCode.INVALID_REQUEST, "", message, limit);
     }
 
     /**

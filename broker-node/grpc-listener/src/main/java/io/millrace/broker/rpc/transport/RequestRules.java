@@ -6,7 +6,7 @@ import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.millrace.broker.admission.Admission;
-import io.millrace.broker.rpc.call.Errors;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -131,7 +131,7 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
 
     private FaultException malformed(IOException cause) {
         String type = prototype.getDescriptorForType().getName();
-        return new FaultException(
-                Errors.invalid("", "The request is not a valid " + type + ": " + cause.getMessage()), cause);
+        return Faults.failed(
+                ErrorCode.INVALID_REQUEST, "", "The request is not a valid " + type + ": " + cause.getMessage(), cause);
     }
 }

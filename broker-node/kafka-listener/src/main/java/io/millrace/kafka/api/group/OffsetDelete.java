@@ -4,8 +4,8 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.GroupName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
@@ -45,8 +45,7 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
             throw GroupName.invalid(call.caller().qualify("")).asException();
         }
         if (view == null) {
-            throw Fault.of(ErrorCode.UNKNOWN_GROUP, resource, "The group does not exist.")
-                    .asException();
+            throw Faults.failed(ErrorCode.UNKNOWN_GROUP, resource, "The group does not exist.");
         }
         Map<String, Set<Integer>> wanted = new LinkedHashMap<>();
         request.topics().forEach(topic -> {
@@ -55,11 +54,10 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
         });
         Set<String> subscribed = ConsumerProtocol.subscribed(view.snapshot(), wanted.keySet());
         if (subscribed == null) {
-            throw Fault.of(
-                            ErrorCode.GROUP_HAS_MEMBERS,
-                            resource,
-                            "The group has members that do not use the consumer protocol.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.GROUP_HAS_MEMBERS,
+                    resource,
+                    "The group has members that do not use the consumer protocol.");
         }
         List<PartitionId> dropped = new ArrayList<>();
         OffsetDeleteResponseData response = new OffsetDeleteResponseData();

@@ -1,7 +1,7 @@
 package io.millrace.broker.metadata.image;
 
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 
 /**
  * The version number of all formats that one build writes and another one reads. These are entries of the logs, rows
@@ -31,13 +31,12 @@ public final class Formats {
      */
     public static void require(int needed, ClusterImage image, String operation) {
         if (image.formats() < needed) {
-            throw Fault.of(
-                            ErrorCode.UNSUPPORTED_VERSION,
-                            "cluster/" + image.clusterId(),
-                            operation + " needs formats " + needed + ", but the cluster still uses formats "
-                                    + image.formats() + ". After upgrading all brokers, run: millrace cluster"
-                                    + " finalize")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "cluster/" + image.clusterId(),
+                    operation + " needs formats " + needed + ", but the cluster still uses formats "
+                            + image.formats() + ". After upgrading all brokers, run: millrace cluster"
+                            + " finalize");
         }
     }
 }

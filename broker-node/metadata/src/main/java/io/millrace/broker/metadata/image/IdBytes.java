@@ -1,8 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import com.google.protobuf.ByteString;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
@@ -37,8 +36,7 @@ public final class IdBytes {
         try {
             return id(bytes);
         } catch (IllegalArgumentException e) {
-            throw Fault.of(ErrorCode.INVALID_REQUEST, "", "An id must be 16 bytes long.")
-                    .asException();
+            throw Faults.invalid("", "An id must be 16 bytes long.");
         }
     }
 }

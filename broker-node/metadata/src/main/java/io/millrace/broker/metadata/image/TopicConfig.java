@@ -2,8 +2,8 @@ package io.millrace.broker.metadata.image;
 
 import com.google.common.base.Ascii;
 import io.millrace.broker.config.Spelling;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.replication.state.Retention;
 import java.util.Collection;
 import java.util.List;
@@ -113,11 +113,10 @@ public record TopicConfig(
             try {
                 return setting.parse(text, limitBytes);
             } catch (IllegalArgumentException e) {
-                throw Fault.of(
-                                ErrorCode.INVALID_CONFIG,
-                                resource,
-                                key + ": " + e.getMessage() + "; allowed: " + setting.allowed(limitBytes) + ".")
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.INVALID_CONFIG,
+                        resource,
+                        key + ": " + e.getMessage() + "; allowed: " + setting.allowed(limitBytes) + ".");
             }
         });
         return stored;
@@ -135,12 +134,11 @@ public record TopicConfig(
                 String suggestion = Spelling.closest(key, known)
                         .map(closest -> " Did you mean '" + closest + "'?")
                         .orElse("");
-                throw Fault.of(
-                                ErrorCode.UNKNOWN_CONFIG,
-                                resource,
-                                "Unknown topic setting '" + key + "'." + suggestion + " Valid settings: "
-                                        + String.join(", ", known) + ".")
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.UNKNOWN_CONFIG,
+                        resource,
+                        "Unknown topic setting '" + key + "'." + suggestion + " Valid settings: "
+                                + String.join(", ", known) + ".");
             }
         }
     }

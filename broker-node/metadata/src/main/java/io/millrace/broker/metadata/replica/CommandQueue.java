@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -89,11 +90,10 @@ final class CommandQueue {
         Waiting added = new Waiting(command, new CompletableFuture<>());
         if (!waiting.offer(added)) {
             added.change()
-                    .completeExceptionally(Fault.of(
-                                    ErrorCode.OVERLOADED,
-                                    "shard/0",
-                                    "The queue of metadata changes is full (" + MAX_WAITING + " changes). Try again.")
-                            .asException());
+                    .completeExceptionally(Faults.failed(
+                            ErrorCode.OVERLOADED,
+                            "shard/0",
+                            "The queue of metadata changes is full (" + MAX_WAITING + " changes). Try again."));
         }
         return added.change();
     }
@@ -178,8 +178,7 @@ final class CommandQueue {
     }
 
     private static FaultException stopping() {
-        return Fault.of(ErrorCode.STOPPING, "shard/0", "The broker is stopping.")
-                .asException();
+        return Faults.failed(ErrorCode.STOPPING, "shard/0", "The broker is stopping.");
     }
 
     private void failAll() {

@@ -5,6 +5,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.common.Faults;
 import io.millrace.common.Threads;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
@@ -217,13 +218,11 @@ public final class MetadataReplica implements AutoCloseable {
 
     private static FaultException notLeading(Leadership leadership) {
         return leadership.leaderBroker() < 0
-                ? Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/0", "No leader is available for the metadata shard yet.")
-                        .asException()
-                : Fault.of(
-                                ErrorCode.NOT_LEADER,
-                                "shard/0",
-                                "Broker " + leadership.leaderBroker() + " is the leader of the metadata shard.")
-                        .asException();
+                ? Faults.unavailable("shard/0", "No leader is available for the metadata shard yet.")
+                : Faults.failed(
+                        ErrorCode.NOT_LEADER,
+                        "shard/0",
+                        "Broker " + leadership.leaderBroker() + " is the leader of the metadata shard.");
     }
 
     private MetadataChange await(CompletableFuture<MetadataChange> change) {
@@ -231,25 +230,21 @@ public final class MetadataReplica implements AutoCloseable {
             return change.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             change.cancel(false); // if it still waits, it is left out
-            throw new FaultException(
-                    Fault.unknown(
-                            ErrorCode.UNKNOWN_OUTCOME,
-                            "shard/0",
-                            "Timed out waiting for the metadata change to be committed; it may still be applied."),
+            throw Faults.unknown(
+                    ErrorCode.UNKNOWN_OUTCOME,
+                    "shard/0",
+                    "Timed out waiting for the metadata change to be committed; it may still be applied.",
                     e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof FaultException fault) {
                 throw new FaultException(fault.fault(), e);
             }
-            throw new FaultException(
-                    Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "shard/0", "The metadata change failed: " + e.getCause()),
-                    e);
+            throw Faults.unknown(
+                    ErrorCode.UNKNOWN_OUTCOME, "shard/0", "The metadata change failed: " + e.getCause(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(
-                    Fault.unknown(
-                            ErrorCode.UNKNOWN_OUTCOME, "shard/0", "Interrupted while waiting for a metadata change."),
-                    e);
+            throw Faults.unknown(
+                    ErrorCode.UNKNOWN_OUTCOME, "shard/0", "Interrupted while waiting for a metadata change.", e);
         }
     }
 

@@ -4,8 +4,8 @@ import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ChangeMetadataRequest;
 import io.millrace.internal.v1.MetadataEntry;
@@ -148,18 +148,15 @@ public final class MetadataShard {
         MetadataChange change = changes.make(entry, deadline);
         try {
             if (!view.await(change.version(), deadline - nanos.getAsLong())) {
-                throw Fault.unknown(
-                                ErrorCode.UNKNOWN_OUTCOME,
-                                "shard/0",
-                                "The metadata change was committed, but has not reached this broker yet.")
-                        .asException();
+                throw Faults.unknown(
+                        ErrorCode.UNKNOWN_OUTCOME,
+                        "shard/0",
+                        "The metadata change was committed, but has not reached this broker yet.");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(
-                    Fault.unknown(
-                            ErrorCode.UNKNOWN_OUTCOME, "shard/0", "Interrupted while waiting for a metadata change."),
-                    e);
+            throw Faults.unknown(
+                    ErrorCode.UNKNOWN_OUTCOME, "shard/0", "Interrupted while waiting for a metadata change.", e);
         }
         return change;
     }

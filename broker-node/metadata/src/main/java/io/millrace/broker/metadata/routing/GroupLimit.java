@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.routing;
 
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -62,15 +63,14 @@ public final class GroupLimit {
         long share = Math.max(1, ((long) most + dataShards - 1) / Math.max(1, dataShards));
         while (!admit(shard, home, weight(name), share)) {
             if (weight(name) > share || !reclaim.test(home)) {
-                throw Fault.of(
-                                ErrorCode.INVALID_REQUEST,
-                                GroupName.resource(QualifiedName.ofKey(name)),
-                                "Cannot create the group: the cluster has reached limits.groups ("
-                                        + most
-                                        + "). Delete groups that are no longer used, or raise the limit on"
-                                        + " all brokers.",
-                                new Fault.LimitHit("limits.groups", most, most))
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.INVALID_REQUEST,
+                        GroupName.resource(QualifiedName.ofKey(name)),
+                        "Cannot create the group: the cluster has reached limits.groups ("
+                                + most
+                                + "). Delete groups that are no longer used, or raise the limit on"
+                                + " all brokers.",
+                        new Fault.LimitHit("limits.groups", most, most));
             }
             counts.remove(shard);
         }

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -41,11 +42,10 @@ public final class Groups {
     public UUID id(QualifiedName name, long deadlineNanos) {
         UUID found = find(name, deadlineNanos);
         if (found == null) {
-            throw Fault.of(
-                            ErrorCode.UNKNOWN_GROUP,
-                            GroupName.resource(name),
-                            "The group does not exist. A group is created when a consumer first joins it or claims a partition.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_GROUP,
+                    GroupName.resource(name),
+                    "The group does not exist. A group is created when a consumer first joins it or claims a partition.");
         }
         return found;
     }
@@ -60,12 +60,11 @@ public final class Groups {
         checkNativeName(name, partitions.image());
         FoundGroup found = commands.findGroup(partitions.home(name), name.key(), deadlineNanos);
         if (found != null && found.hasMembers()) {
-            throw Fault.of(
-                            ErrorCode.GROUP_HAS_MEMBERS,
-                            GroupName.resource(name),
-                            "The group has members whose partitions are assigned by its coordinator. Join the group, stop"
-                                    + " its members, or use another group name.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.GROUP_HAS_MEMBERS,
+                    GroupName.resource(name),
+                    "The group has members whose partitions are assigned by its coordinator. Join the group, stop"
+                            + " its members, or use another group name.");
         }
         if (found != null) {
             return remember(name, found.id());
@@ -96,13 +95,12 @@ public final class Groups {
             throw fault.asException();
         }
         if (image.formats() < Formats.THIRD && !GroupName.fitsOldFormats(name)) {
-            throw Fault.of(
-                            ErrorCode.INVALID_GROUP_NAME,
-                            GroupName.resource(name),
-                            "Until the upgrade is finalized, a group name must be 1 to " + GroupRow.SHORT_NAME_BYTES
-                                    + " bytes, including its namespace. Once all brokers run this release, run:"
-                                    + " millrace cluster finalize")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.INVALID_GROUP_NAME,
+                    GroupName.resource(name),
+                    "Until the upgrade is finalized, a group name must be 1 to " + GroupRow.SHORT_NAME_BYTES
+                            + " bytes, including its namespace. Once all brokers run this release, run:"
+                            + " millrace cluster finalize");
         }
     }
 

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -42,11 +43,10 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         public PartitionStatus status() {
             PartitionStatus status = shard.partition(id);
             if (status == null) {
-                throw Fault.of(
-                                ErrorCode.TOPIC_NOT_READY,
-                                resource(),
-                                "The partition is not available: its topic is being created or deleted. Try again.")
-                        .asException();
+                throw Faults.failed(
+                        ErrorCode.TOPIC_NOT_READY,
+                        resource(),
+                        "The partition is not available: its topic is being created or deleted. Try again.");
             }
             return status;
         }
@@ -64,11 +64,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
      */
     public ClusterImage currentImage(String resource) {
         if (!routes.isCurrent()) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            resource,
-                            "This broker's metadata may be out of date. Try again.")
-                    .asException();
+            throw Faults.unavailable(resource, "This broker's metadata may be out of date. Try again.");
         }
         return images.get();
     }
@@ -145,11 +141,10 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     }
 
     private static FaultException unknown(String name) {
-        return Fault.of(
-                        ErrorCode.UNKNOWN_TOPIC,
-                        Topic.resource(name),
-                        "There is no such topic. List the topics, or create it first.")
-                .asException();
+        return Faults.failed(
+                ErrorCode.UNKNOWN_TOPIC,
+                Topic.resource(name),
+                "There is no such topic. List the topics, or create it first.");
     }
 
     /** Returns a partition of any namespace, for the broker's own work. */
@@ -166,12 +161,11 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     /** Returns the shard of a partition, led by any broker. */
     public static int shardOf(Topic topic, int number) {
         if (number < 0 || number >= topic.partitions().size()) {
-            throw Fault.of(
-                            ErrorCode.UNKNOWN_PARTITION,
-                            Topic.resource(topic.name(), number),
-                            "There is no such partition. The topic has partitions 0 to "
-                                    + (topic.partitions().size() - 1) + ".")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_PARTITION,
+                    Topic.resource(topic.name(), number),
+                    "There is no such partition. The topic has partitions 0 to "
+                            + (topic.partitions().size() - 1) + ".");
         }
         return topic.partitions().get(number).shard();
     }
@@ -187,11 +181,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     public int home(QualifiedName group) {
         ClusterImage current = images.get();
         if (current.slots().isEmpty()) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            GroupName.resource(group.name()),
-                            "The cluster is not formed yet. Try again.")
-                    .asException();
+            throw Faults.unavailable(GroupName.resource(group.name()), "The cluster is not formed yet. Try again.");
         }
         return current.homeShard(group);
     }
@@ -212,11 +202,8 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     private Shard open(int id) {
         Shard shard = shards.apply(id);
         if (shard == null) {
-            throw Fault.of(
-                            ErrorCode.SHARD_UNAVAILABLE,
-                            "shard/" + id,
-                            "The shard is not open on this broker; see /readyz for the reason.")
-                    .asException();
+            throw Faults.unavailable(
+                    "shard/" + id, "The shard is not open on this broker; see /readyz for the reason.");
         }
         return shard;
     }
@@ -250,8 +237,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
             throw unknown(name);
         }
         if (topic.state() == Topic.State.CREATING) {
-            throw Fault.of(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The topic is being created. Try again.")
-                    .asException();
+            throw Faults.failed(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The topic is being created. Try again.");
         }
         return topic;
     }

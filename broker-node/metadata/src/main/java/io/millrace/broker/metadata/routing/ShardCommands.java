@@ -6,8 +6,7 @@ import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.common.Faults;
 import io.millrace.internal.v1.BoundsRequest;
 import io.millrace.internal.v1.BoundsResponse;
 import io.millrace.internal.v1.DropTopicsRequest;
@@ -130,11 +129,9 @@ public final class ShardCommands {
         try {
             return CommandTypes.decode(request.getCommand());
         } catch (UnknownEntryException | IllegalArgumentException e) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            "shard/" + request.getShard(),
-                            "The leader cannot decode the command (" + e.getMessage() + "). Upgrade that broker.")
-                    .asException();
+            throw Faults.invalid(
+                    "shard/" + request.getShard(),
+                    "The leader cannot decode the command (" + e.getMessage() + "). Upgrade that broker.");
         }
     }
 
@@ -142,11 +139,8 @@ public final class ShardCommands {
             int shard, ShardCommand<R> command, long deadlineNanos) {
         String resource = "shard/" + shard;
         if (!CommandTypes.isForwardable(command)) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            resource,
-                            "This command cannot be forwarded. The client must send it to the shard's leader.")
-                    .asException();
+            throw Faults.invalid(
+                    resource, "This command cannot be forwarded. The client must send it to the shard's leader.");
         }
         return CommandTypes.encodeResult(command, here(shard, command, resource, deadlineNanos));
     }
@@ -211,12 +205,10 @@ public final class ShardCommands {
     private List<UUID> dropTopicsHere(int shard, List<UUID> topics, long deadlineNanos) {
         String resource = "shard/" + shard;
         if (topics.isEmpty() || topics.size() > MAX_DROPPED_TOPICS) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            resource,
-                            "A request must delete 1 to " + MAX_DROPPED_TOPICS + " topics, but this one has "
-                                    + topics.size() + ".")
-                    .asException();
+            throw Faults.invalid(
+                    resource,
+                    "A request must delete 1 to " + MAX_DROPPED_TOPICS + " topics, but this one has " + topics.size()
+                            + ".");
         }
         int rows = ShardCommand.DropPartitions.ROWS_AT_ONCE / topics.size();
         List<ShardCommand<?>> drops = topics.stream()

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
+import io.millrace.common.Faults;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -22,17 +23,14 @@ public final class Waiting {
         } catch (ExecutionException e) {
             throw new FaultException(faultOf(e.getCause() == null ? e : e.getCause(), resource), e);
         } catch (TimeoutException e) {
-            throw new FaultException(
-                    Fault.unknown(
-                            ErrorCode.DEADLINE_EXCEEDED,
-                            resource,
-                            "Timed out waiting for the response; the change may have been applied."),
+            throw Faults.unknown(
+                    ErrorCode.DEADLINE_EXCEEDED,
+                    resource,
+                    "Timed out waiting for the response; the change may have been applied.",
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FaultException(
-                    Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, "Interrupted while waiting for the response."),
-                    e);
+            throw Faults.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, "Interrupted while waiting for the response.", e);
         }
     }
 

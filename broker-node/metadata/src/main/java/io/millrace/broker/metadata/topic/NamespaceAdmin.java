@@ -7,8 +7,8 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.Namespace;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntFunction;
@@ -55,11 +55,10 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
 
     private void put(Namespace namespace) {
         if (metadata.image().namespaces().contains(namespace)) {
-            throw Fault.of(
-                            ErrorCode.NAMESPACE_ALREADY_EXISTS,
-                            namespace.resource(),
-                            "A namespace with this name already exists.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.NAMESPACE_ALREADY_EXISTS,
+                    namespace.resource(),
+                    "A namespace with this name already exists.");
         }
         metadata.namespaces().put(namespace);
         LOG.info("Created namespace {}", namespace);
@@ -104,11 +103,10 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
         Caller inside = enter(caller, namespace);
         int count = namespace.isDefault() ? 0 : groups.applyAsInt(inside); // the metadata refuses the default one
         if (count > 0) {
-            throw Fault.of(
-                            ErrorCode.NAMESPACE_NOT_EMPTY,
-                            namespace.resource(),
-                            "The namespace has " + count + " group(s). Delete them first.")
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.NAMESPACE_NOT_EMPTY,
+                    namespace.resource(),
+                    "The namespace has " + count + " group(s). Delete them first.");
         }
         metadata.namespaces().remove(namespace);
         LOG.info("Deleted namespace {}", namespace);

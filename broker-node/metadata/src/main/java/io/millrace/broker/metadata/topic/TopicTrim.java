@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.PartitionId;
@@ -47,8 +48,8 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
                     Bounds bounds = held.get(number);
                     if (bounds == null) {
                         var unused = Partitions.shardOf(topic, number); // throws if the topic has no such partition
-                        throw Fault.of(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The partition is being created.")
-                                .asException();
+                        throw Faults.failed(
+                                ErrorCode.TOPIC_NOT_READY, topic.resource(), "The partition is being created.");
                     }
                     long start = one.getValue() == Topics.Trim.END ? bounds.logEnd() : one.getValue();
                     check(number, start, bounds);
@@ -67,20 +68,15 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
     private void check(int number, long start, @Nullable Bounds held) {
         String resource = Topic.resource(topic.name(), number);
         if (start < 0) {
-            throw Fault.of(
-                            ErrorCode.INVALID_REQUEST,
-                            resource,
-                            "The offset must not be negative, but is " + start + ".")
-                    .asException();
+            throw Faults.invalid(resource, "The offset must not be negative, but is " + start + ".");
         }
         if (held != null && start > held.logEnd()) {
-            throw Fault.of(
-                            ErrorCode.OFFSET_OUT_OF_RANGE,
-                            resource,
-                            "Cannot delete records before offset " + start + ": the partition's log end offset is "
-                                    + held.logEnd() + ".",
-                            new Fault.OffsetRange(held.logStart(), held.logEnd(), held.logEnd(), held.logEnd()))
-                    .asException();
+            throw Faults.failed(
+                    ErrorCode.OFFSET_OUT_OF_RANGE,
+                    resource,
+                    "Cannot delete records before offset " + start + ": the partition's log end offset is "
+                            + held.logEnd() + ".",
+                    new Fault.OffsetRange(held.logStart(), held.logEnd(), held.logEnd(), held.logEnd()));
         }
     }
 

@@ -26,6 +26,7 @@ import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.TopicName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -576,8 +577,7 @@ public record Topics(
 
     private static Topic require(@Nullable Topic topic, String name) {
         if (topic == null) {
-            throw Fault.of(ErrorCode.UNKNOWN_TOPIC, Topic.resource(name), "There is no such topic.")
-                    .asException();
+            throw Faults.failed(ErrorCode.UNKNOWN_TOPIC, Topic.resource(name), "There is no such topic.");
         }
         return topic;
     }
