@@ -4,8 +4,6 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.TerminalCommand;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "completion",
@@ -17,8 +15,6 @@ import picocli.CommandLine.Spec;
             "  millrace completion > ~/.local/share/bash-completion/completions/millrace"
         })
 final class CompletionCommand extends TerminalCommand {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() {

@@ -12,11 +12,9 @@ import java.io.IOException;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "set",
@@ -56,15 +54,9 @@ final class ContextSetCommand extends TerminalCommand {
     @Option(names = "--use", description = "Make this the current context.")
     private boolean use;
 
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() throws IOException {
-        if (!Context.isName(name)) {
-            throw new ParameterException(
-                    spec.commandLine(), "invalid context name '" + name + "': use only letters, digits, '-' and '_'");
-        }
+        rejectIf(!Context.isName(name), "invalid context name '" + name + "': use only letters, digits, '-' and '_'");
         try {
             var unused = ClientConfig.of(bootstrap);
         } catch (IllegalArgumentException e) {

@@ -13,7 +13,7 @@ final class VersionCommand extends TerminalCommand {
     @Override
     public Integer call() {
         for (String line : new Version().getVersion()) {
-            terminal.out().println(line);
+            print(line);
         }
         return ExitCode.OK.number();
     }

@@ -30,7 +30,7 @@ abstract class RuleChange extends ClientCommand {
     @Override
     protected final ExitCode run(MillraceClient client) {
         change(client, rules);
-        rules.forEach(rule -> terminal.out().println(RuleParameters.text(rule)));
+        rules.forEach(rule -> print(RuleParameters.text(rule)));
         return ExitCode.OK;
     }
 }

@@ -48,7 +48,6 @@ final class RuleParameters {
     @Option(
             names = "--from",
             paramLabel = "ADDRESS",
-            defaultValue = "",
             description = "Apply the rule only to clients with this IP address.")
     private String address = "";
 

@@ -61,9 +61,7 @@ final class RulesTestCommand extends ClientCommand {
                 throw usage(file + ", line " + (i + 1) + ": " + e.getMessage());
             }
         }
-        if (expectations.isEmpty()) {
-            throw usage(file + " contains no expectations");
-        }
+        rejectIf(expectations.isEmpty(), file + " contains no expectations");
     }
 
     private static Expectation parse(String line) {

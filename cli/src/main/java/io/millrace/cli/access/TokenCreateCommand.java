@@ -25,23 +25,14 @@ final class TokenCreateCommand extends ClientCommand {
     @Option(
             names = {"-u", "--user"},
             paramLabel = "NAME",
-            defaultValue = "",
             description = "User that the token authenticates as. Default: the current user.")
     private String user = "";
 
-    @Option(
-            names = "--name",
-            paramLabel = "TEXT",
-            defaultValue = "",
-            description = "Label that describes the token's purpose.")
+    @Option(names = "--name", paramLabel = "TEXT", description = "Label that describes the token's purpose.")
     private String name = "";
 
-    @Option(
-            names = "--days",
-            paramLabel = "DAYS",
-            defaultValue = "90",
-            description = "Validity period in days. Default: ${DEFAULT-VALUE}.")
-    private int days;
+    @Option(names = "--days", paramLabel = "DAYS", description = "Validity period in days. Default: ${DEFAULT-VALUE}.")
+    private int days = 90;
 
     @Option(
             names = "--lifetime",
@@ -55,9 +46,7 @@ final class TokenCreateCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (days < 1) {
-            throw usage("--days must be at least 1");
-        }
+        rejectIf(days < 1, "--days must be at least 1");
     }
 
     @Override
@@ -66,7 +55,7 @@ final class TokenCreateCommand extends ClientCommand {
         String proof = current.read(terminal, caller);
         Access.Login token =
                 client.access().createToken(user, name, lifetime == null ? Duration.ofDays(days) : lifetime, proof);
-        terminal.out().println(token.token());
+        print(token.token());
         terminal.err().println("valid until " + token.expires());
         if (proof.isEmpty() && CurrentPassword.isNeeded(caller)) {
             terminal.err()

@@ -17,7 +17,6 @@ final class TokenListCommand extends ListingCommand {
     @Option(
             names = {"-u", "--user"},
             paramLabel = "NAME",
-            defaultValue = "",
             description = "User name, or * for all users. Default: the current user.")
     private String user = "";
 

@@ -17,7 +17,7 @@ final class TokenRevokeCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         client.access().revokeToken(id);
-        terminal.out().println("revoked token " + id);
+        print("revoked token " + id);
         return ExitCode.OK;
     }
 }

@@ -76,7 +76,7 @@ final class UserAlterCommand extends ClientCommand {
         if (namespace != null) {
             client.access().setNamespace(name, namespace);
         }
-        terminal.out().println("changed user " + name);
+        print("changed user " + name);
         return ExitCode.OK;
     }
 }

@@ -61,7 +61,7 @@ final class UserCreateCommand extends ClientCommand {
         client.access()
                 .createUser(
                         name, method, hasPassword ? password.read(terminal, name, true) : null, roles, isAdministrator);
-        terminal.out().println("created user " + name);
+        print("created user " + name);
         return ExitCode.OK;
     }
 }

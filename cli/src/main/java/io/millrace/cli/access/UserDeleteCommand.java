@@ -17,7 +17,7 @@ final class UserDeleteCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         client.access().deleteUser(name);
-        terminal.out().println("deleted user " + name);
+        print("deleted user " + name);
         return ExitCode.OK;
     }
 }

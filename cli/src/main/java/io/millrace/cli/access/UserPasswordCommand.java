@@ -26,7 +26,7 @@ final class UserPasswordCommand extends ClientCommand {
     protected ExitCode run(MillraceClient client) throws IOException {
         String proof = current.read(terminal, client.access().whoAmI());
         client.access().changePassword(name, password.read(terminal, name, true), proof);
-        terminal.out().println("changed the password of " + name);
+        print("changed the password of " + name);
         return ExitCode.OK;
     }
 }

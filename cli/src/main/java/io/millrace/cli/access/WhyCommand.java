@@ -44,9 +44,9 @@ public final class WhyCommand extends ListingCommand {
         } catch (IllegalArgumentException e) {
             throw usage(String.valueOf(e.getMessage()));
         }
-        if (operation == Access.Operation.ALL || (kind == Access.Kind.CLUSTER) != (name == null)) {
-            throw usage("specify a single operation and one resource name (no name for the cluster)");
-        }
+        rejectIf(
+                operation == Access.Operation.ALL || (kind == Access.Kind.CLUSTER) != (name == null),
+                "specify a single operation and one resource name (no name for the cluster)");
     }
 
     @Override

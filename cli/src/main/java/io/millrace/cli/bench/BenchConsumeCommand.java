@@ -31,7 +31,6 @@ final class BenchConsumeCommand extends ListingCommand {
     @Option(
             names = {"-c", "--clients"},
             paramLabel = "N",
-            defaultValue = "1",
             description = "Number of consumers. Each reads the whole topic. Default: ${DEFAULT-VALUE}.")
     private int clients = 1;
 
@@ -40,12 +39,10 @@ final class BenchConsumeCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        if (clients < 1 || clients > MAX_CLIENTS) {
-            throw usage("--clients must be between 1 and " + MAX_CLIENTS + ", not " + clients);
-        }
-        if (!timing.problem().isEmpty()) {
-            throw usage(timing.problem());
-        }
+        rejectIf(
+                clients < 1 || clients > MAX_CLIENTS,
+                "--clients must be between 1 and " + MAX_CLIENTS + ", not " + clients);
+        rejectIf(!timing.problem().isEmpty(), timing.problem());
     }
 
     @Override

@@ -33,13 +33,9 @@ final class BenchLatencyCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        if (!(rate >= 0.1 && rate <= 1e7)) {
-            throw usage("--rate must be between 0.1 and 10000000, not " + rate);
-        }
+        rejectIf(!(rate >= 0.1 && rate <= 1e7), "--rate must be between 0.1 and 10000000, not " + rate);
         String problem = load.problem() + timing.problem();
-        if (!problem.isEmpty()) {
-            throw usage(problem);
-        }
+        rejectIf(!problem.isEmpty(), problem);
     }
 
     @Override

@@ -16,7 +16,6 @@ final class BenchLoadOptions {
     @Option(
             names = {"-p", "--partitions"},
             paramLabel = "N",
-            defaultValue = "6",
             description = "Number of partitions of the temporary topic. Default: ${DEFAULT-VALUE}.")
     private int partitions = 6;
 

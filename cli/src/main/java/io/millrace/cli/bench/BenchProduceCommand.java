@@ -28,7 +28,6 @@ final class BenchProduceCommand extends ListingCommand {
     @Option(
             names = {"-c", "--clients"},
             paramLabel = "N",
-            defaultValue = "1",
             description = "Number of producers, each with its own connection. Default: ${DEFAULT-VALUE}.")
     private int clients = 1;
 
@@ -47,16 +46,12 @@ final class BenchProduceCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        if (clients < 1 || clients > MAX_CLIENTS) {
-            throw usage("--clients must be between 1 and " + MAX_CLIENTS + ", not " + clients);
-        }
-        if (!(rate >= 0 && rate <= 1e9)) {
-            throw usage("--rate must be between 0 and 1000000000, not " + rate);
-        }
+        rejectIf(
+                clients < 1 || clients > MAX_CLIENTS,
+                "--clients must be between 1 and " + MAX_CLIENTS + ", not " + clients);
+        rejectIf(!(rate >= 0 && rate <= 1e9), "--rate must be between 0 and 1000000000, not " + rate);
         String problem = load.problem() + timing.problem();
-        if (!problem.isEmpty()) {
-            throw usage(problem);
-        }
+        rejectIf(!problem.isEmpty(), problem);
     }
 
     @Override

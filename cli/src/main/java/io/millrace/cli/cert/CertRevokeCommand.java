@@ -56,13 +56,11 @@ final class CertRevokeCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if ((user == null) == (broker == null)) {
-            throw usage("specify either --user or --broker");
-        }
+        rejectIf((user == null) == (broker == null), "specify either --user or --broker");
         first = kept == null ? null : read(kept);
-        if (broker != null && (first == null || BrokerUri.broker(first) != broker)) {
-            throw usage("--keep must specify the new certificate of broker " + broker);
-        }
+        rejectIf(
+                broker != null && (first == null || BrokerUri.broker(first) != broker),
+                "--keep must specify the new certificate of broker " + broker);
     }
 
     @Override
@@ -70,10 +68,10 @@ final class CertRevokeCommand extends ClientCommand {
         Instant begin = first == null ? clock.instant() : first.getNotBefore().toInstant();
         if (user != null) {
             client.access().revokeCertificates(user, begin);
-            terminal.out().println("revoked the certificates of " + user);
+            print("revoked the certificates of " + user);
         } else if (broker != null) {
             client.admin().revokeCertificates(broker, begin);
-            terminal.out().println("revoked the earlier certificates of broker " + broker);
+            print("revoked the earlier certificates of broker " + broker);
         }
         return ExitCode.OK;
     }

@@ -26,7 +26,6 @@ final class CertificateOptions {
     @Option(
             names = "--days",
             paramLabel = "DAYS",
-            defaultValue = "3650",
             description = "Validity period of the certificates in days. Default: ${DEFAULT-VALUE}.")
     private int days = 3650;
 

@@ -32,10 +32,9 @@ abstract class ClusterChange extends ClientCommand {
     /** Prints the planned moves, and waits for them if {@code --wait} is set. */
     protected final ExitCode follow(MillraceClient client, String what, List<ClusterDescription.Move> moves)
             throws InterruptedException {
-        terminal.out()
-                .println(what + (moves.isEmpty() ? ": no shards to move" : ": " + moves.size() + " shards to move"));
-        moves.forEach(move -> terminal.out()
-                .println("  shard " + move.shard() + ": broker " + list(move.from()) + " -> " + list(move.to())));
+        print(what + (moves.isEmpty() ? ": no shards to move" : ": " + moves.size() + " shards to move"));
+        moves.forEach(
+                move -> print("  shard " + move.shard() + ": broker " + list(move.from()) + " -> " + list(move.to())));
         return isWaiting ? await(client) : ExitCode.OK;
     }
 
@@ -53,7 +52,7 @@ abstract class ClusterChange extends ClientCommand {
             try {
                 ClusterDescription cluster = client.admin().describeCluster();
                 if (cluster.moves().isEmpty() && isWhole(cluster)) {
-                    terminal.out().println("done");
+                    print("done");
                     return ExitCode.OK;
                 }
                 state = String.join(

@@ -18,13 +18,11 @@ final class ClusterFinalizeCommand extends ClientCommand {
     protected ExitCode run(MillraceClient client) {
         int before = client.admin().describeCluster().formats();
         int now = client.admin().finalizeFormats();
-        terminal.out()
-                .println(
-                        now > before
-                                ? "finalized the upgrade: the cluster writes formats " + now + " (previously " + before
-                                        + ")"
-                                : "there is nothing to finalize: the cluster writes formats " + now
-                                        + ", the newest that all brokers support");
+        print(
+                now > before
+                        ? "finalized the upgrade: the cluster writes formats " + now + " (previously " + before + ")"
+                        : "there is nothing to finalize: the cluster writes formats " + now
+                                + ", the newest that all brokers support");
         return ExitCode.OK;
     }
 }

@@ -12,10 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "local",
@@ -36,9 +33,8 @@ final class ClusterLocalCommand extends TerminalCommand {
     @Option(
             names = "--nodes",
             paramLabel = "N",
-            defaultValue = "3",
             description = "Number of brokers: 1, 3 or 5. Default: ${DEFAULT-VALUE}.")
-    private int nodes;
+    private int nodes = 3;
 
     @Option(
             names = "--data",
@@ -47,29 +43,18 @@ final class ClusterLocalCommand extends TerminalCommand {
                     + " deleted on exit.")
     private @Nullable Path data;
 
-    @Option(
-            names = "--port",
-            paramLabel = "PORT",
-            defaultValue = "7070",
-            description = "First port to use. Default: ${DEFAULT-VALUE}.")
-    private int port;
+    @Option(names = "--port", paramLabel = "PORT", description = "First port to use. Default: ${DEFAULT-VALUE}.")
+    private int port = 7070;
 
     @Option(names = "--kafka", description = "Also enable the Kafka listener.")
     private boolean kafka;
 
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() throws Exception {
-        if (nodes != 1 && nodes != 3 && nodes != 5) {
-            throw new ParameterException(spec.commandLine(), "--nodes must be 1, 3 or 5, not " + nodes);
-        }
-        if (port < 1 || port + nodes * LocalCluster.PORTS_PER_BROKER > 65_535) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--port " + port + " is out of range: all broker ports must be between 1 and 65535");
-        }
+        rejectIf(nodes != 1 && nodes != 3 && nodes != 5, "--nodes must be 1, 3 or 5, not " + nodes);
+        rejectIf(
+                port < 1 || port + nodes * LocalCluster.PORTS_PER_BROKER > 65_535,
+                "--port " + port + " is out of range: all broker ports must be between 1 and 65535");
         Path home = terminal.home();
         if (home == null) {
             throw new CliException(

@@ -19,7 +19,7 @@ final class ClusterRemoveCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         client.admin().removeBroker(broker);
-        terminal.out().println("removed broker " + broker);
+        print("removed broker " + broker);
         return ExitCode.OK;
     }
 }

@@ -38,10 +38,10 @@ final class ClusterSecureCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        if (!isCheck) {
-            throw usage("--check is required; to secure a broker, use the 'security' setting (see"
-                    + " docs/operate/security.md)");
-        }
+        rejectIf(
+                !isCheck,
+                "--check is required; to secure a broker, use the 'security' setting (see"
+                        + " docs/operate/security.md)");
     }
 
     @Override

@@ -56,9 +56,9 @@ public final class VerifyCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        if (!(megabytesPerSecond >= 0 && megabytesPerSecond <= 1e9)) {
-            throw usage("--rate must be 0 or more megabytes per second, not " + megabytesPerSecond);
-        }
+        rejectIf(
+                !(megabytesPerSecond >= 0 && megabytesPerSecond <= 1e9),
+                "--rate must be 0 or more megabytes per second, not " + megabytesPerSecond);
     }
 
     @Override

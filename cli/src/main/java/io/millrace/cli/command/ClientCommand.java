@@ -2,17 +2,11 @@ package io.millrace.cli.command;
 
 import io.millrace.client.MillraceClient;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** A command that connects to a cluster. It checks its options before it connects. */
 public abstract class ClientCommand extends TerminalCommand {
     @Mixin
     public ConnectionOptions connection = new ConnectionOptions();
-
-    @Spec
-    protected CommandSpec spec = CommandSpec.create();
 
     @Override
     public final Integer call() throws Exception {
@@ -22,12 +16,8 @@ public abstract class ClientCommand extends TerminalCommand {
         }
     }
 
-    /** Refuses options that contradict each other, with {@link #usage}. */
+    /** Refuses options that contradict each other, with {@link #rejectIf}. */
     protected void check() {}
 
     protected abstract ExitCode run(MillraceClient client) throws Exception;
-
-    protected ParameterException usage(String message) {
-        return new ParameterException(spec.commandLine(), message);
-    }
 }

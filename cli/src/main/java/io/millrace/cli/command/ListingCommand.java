@@ -19,10 +19,6 @@ public abstract class ListingCommand extends ClientCommand {
         output.printValue(terminal, value);
     }
 
-    protected final void print(String line) {
-        terminal.out().println(line);
-    }
-
     protected final void print(Table table) {
         output.print(terminal, table);
     }

@@ -1,13 +1,42 @@
 package io.millrace.cli.command;
 
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.IFactory;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** A command that uses the terminal. Picocli creates it with {@link #factory}. */
 public abstract class TerminalCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // set by the factory
     protected Terminal terminal;
+
+    @Spec
+    protected CommandSpec spec = CommandSpec.create();
+
+    protected final void print(String line) {
+        terminal.out().println(line);
+    }
+
+    /** Throws a usage error if the options are invalid. */
+    protected final void rejectIf(boolean isInvalid, String message) {
+        if (isInvalid) {
+            throw usage(message);
+        }
+    }
+
+    /** Throws a usage error, unless {@code problem} is null. */
+    protected final void reject(@Nullable String problem) {
+        if (problem != null) {
+            throw usage(problem);
+        }
+    }
+
+    protected ParameterException usage(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
 
     /** Returns a factory that creates commands which use this terminal. */
     public static IFactory factory(Terminal terminal) {

@@ -94,7 +94,7 @@ public final class DoctorCommand extends TerminalCommand {
                         finding.subject(),
                         finding.found());
         if (!finding.advice().isEmpty()) {
-            terminal.out().println(" ".repeat(21) + finding.advice());
+            print(" ".repeat(21) + finding.advice());
         }
     }
 

@@ -31,10 +31,10 @@ final class GroupDeleteCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (!yes && !terminal.inIsTerminal()) {
-            throw usage("cannot prompt for confirmation without a terminal; use --yes to delete the group and"
-                    + " its committed offsets");
-        }
+        rejectIf(
+                !yes && !terminal.inIsTerminal(),
+                "cannot prompt for confirmation without a terminal; use --yes to delete the group and"
+                        + " its committed offsets");
     }
 
     @Override
@@ -49,7 +49,7 @@ final class GroupDeleteCommand extends ClientCommand {
             }
         }
         client.groups().delete(name, force);
-        terminal.out().println("deleted group " + name);
+        print("deleted group " + name);
         return ExitCode.OK;
     }
 }

@@ -36,7 +36,7 @@ final class GroupExportCommand extends ClientCommand {
                         each.topicPartition().topic(), each.topicPartition().partition(), each.position()));
             }
         }
-        terminal.out().println(RecordJson.of(new SavedPositions(name, positions)));
+        print(RecordJson.of(new SavedPositions(name, positions)));
         return ExitCode.OK;
     }
 }

@@ -29,16 +29,13 @@ final class GroupPauseCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        String problem = scope.problem();
-        if (problem != null) {
-            throw usage(problem);
-        }
+        reject(scope.problem());
     }
 
     @Override
     protected ExitCode run(MillraceClient client) {
         int paused = client.groups().pause(name, scope.scope());
-        terminal.out().println("group " + name + ": " + Figures.count(paused, "partition") + " paused");
+        print("group " + name + ": " + Figures.count(paused, "partition") + " paused");
         return ExitCode.OK;
     }
 }

@@ -37,10 +37,8 @@ final class GroupResetCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        String problem = scope.problem() == null ? options.problem() : scope.problem();
-        if (problem != null) {
-            throw usage(problem);
-        }
+        reject(scope.problem());
+        reject(options.problem());
     }
 
     @Override

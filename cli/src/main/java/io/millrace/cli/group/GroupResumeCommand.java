@@ -26,16 +26,13 @@ final class GroupResumeCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        String problem = scope.problem();
-        if (problem != null) {
-            throw usage(problem);
-        }
+        reject(scope.problem());
     }
 
     @Override
     protected ExitCode run(MillraceClient client) {
         int paused = client.groups().resume(name, scope.scope());
-        terminal.out().println("group " + name + ": " + Figures.count(paused, "partition") + " still paused");
+        print("group " + name + ": " + Figures.count(paused, "partition") + " still paused");
         return ExitCode.OK;
     }
 }

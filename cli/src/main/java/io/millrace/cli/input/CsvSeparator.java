@@ -1,6 +1,7 @@
 package io.millrace.cli.input;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Detects the separator of CSV fields: spreadsheets write commas, semicolons or tabs, depending on the locale. */
@@ -30,11 +31,7 @@ final class CsvSeparator {
     }
 
     private static int most(int[] counts) {
-        int most = 0;
-        for (int each : counts) {
-            most = Math.max(most, each);
-        }
-        return most;
+        return Arrays.stream(counts).reduce(0, Math::max);
     }
 
     private static char best(int[] counts) {

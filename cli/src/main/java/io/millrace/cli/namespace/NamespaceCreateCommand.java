@@ -17,7 +17,7 @@ final class NamespaceCreateCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         client.namespaces().create(name);
-        terminal.out().println("created namespace " + name);
+        print("created namespace " + name);
         return ExitCode.OK;
     }
 }

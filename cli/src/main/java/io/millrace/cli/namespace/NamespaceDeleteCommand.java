@@ -18,7 +18,7 @@ final class NamespaceDeleteCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         client.namespaces().delete(name);
-        terminal.out().println("deleted namespace " + name);
+        print("deleted namespace " + name);
         return ExitCode.OK;
     }
 }

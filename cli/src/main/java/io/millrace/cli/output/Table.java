@@ -1,6 +1,7 @@
 package io.millrace.cli.output;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -25,11 +26,7 @@ public final class Table {
             throw new IllegalArgumentException(
                     "the row has " + cells.length + " cells, but the table has " + heads.size() + " columns");
         }
-        List<String> row = new ArrayList<>();
-        for (Object cell : cells) {
-            row.add(Legible.text(String.valueOf(cell)));
-        }
-        rows.add(row);
+        rows.add(Arrays.stream(cells).map(String::valueOf).map(Legible::text).toList());
         return this;
     }
 

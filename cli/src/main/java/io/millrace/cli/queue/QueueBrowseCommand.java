@@ -32,15 +32,12 @@ final class QueueBrowseCommand extends ListingCommand {
     @Option(
             names = {"-n", "--max"},
             paramLabel = "N",
-            defaultValue = "100",
             description = "Maximum number of messages. Default: ${DEFAULT-VALUE}.")
-    private int max;
+    private int max = 100;
 
     @Override
     protected void check() {
-        if (max < 1) {
-            throw usage("--max must be 1 or more, not " + max);
-        }
+        rejectIf(max < 1, "--max must be 1 or more, not " + max);
     }
 
     @Override

@@ -16,7 +16,7 @@ abstract class QueueChange extends ClientCommand {
 
     @Override
     protected final ExitCode run(MillraceClient client) throws InterruptedException {
-        terminal.out().println("queue " + name + change(client.queues()));
+        print("queue " + name + change(client.queues()));
         return ExitCode.OK;
     }
 }

@@ -57,10 +57,9 @@ final class QueueCreateCommand extends ClientCommand {
     @Option(
             names = "--max-failures",
             paramLabel = "N",
-            defaultValue = "20",
             description = "Number of failed attempts after which a message is marked as dead; 0 means no limit."
                     + " Default: ${DEFAULT-VALUE}.")
-    private int maxFailures;
+    private int maxFailures = 20;
 
     @Option(
             names = "--retry-delay",
@@ -74,10 +73,9 @@ final class QueueCreateCommand extends ClientCommand {
     @Option(
             names = "--look-ahead",
             paramLabel = "N",
-            defaultValue = "1000",
             description =
                     "Size of the priority window: the number of waiting messages per partition that are considered for delivery in priority order. Default: ${DEFAULT-VALUE}.")
-    private int lookAhead;
+    private int lookAhead = 1000;
 
     @Option(
             names = "--ttl",
@@ -118,16 +116,14 @@ final class QueueCreateCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (topic.isEmpty() && !createsTopic) {
-            throw usage("specify --topic or --create-topic");
-        }
-        if (ttl.isNegative() || maxMessages < 0 || maxBytes < 0) {
-            throw usage("--ttl, --max-messages and --max-bytes must not be negative");
-        }
-        if (lease.toSeconds() < 1 || maxFailures < 0 || retryDelay.isNegative() || lookAhead < 1) {
-            throw usage("--lease and --look-ahead must be 1 or more; --max-failures and --retry-delay must not"
-                    + " be negative");
-        }
+        rejectIf(topic.isEmpty() && !createsTopic, "specify --topic or --create-topic");
+        rejectIf(
+                ttl.isNegative() || maxMessages < 0 || maxBytes < 0,
+                "--ttl, --max-messages and --max-bytes must not be negative");
+        rejectIf(
+                lease.toSeconds() < 1 || maxFailures < 0 || retryDelay.isNegative() || lookAhead < 1,
+                "--lease and --look-ahead must be 1 or more; --max-failures and --retry-delay must not"
+                        + " be negative");
     }
 
     @Override
@@ -148,7 +144,7 @@ final class QueueCreateCommand extends ClientCommand {
         QueueSummary queue = createsTopic
                 ? client.queues().createWithTopic(name, topic.isEmpty() ? name : topic, settings)
                 : client.queues().create(name, topic, fromStart, settings);
-        terminal.out().println("created queue " + queue.name() + " on topic " + queue.topic());
+        print("created queue " + queue.name() + " on topic " + queue.topic());
         if (before > 0) {
             terminal.err()
                     .println("millrace: the queue receives only new records; " + Figures.count(before, "record")

@@ -38,7 +38,7 @@ final class QueueDeleteCommand extends ClientCommand {
         } else {
             client.queues().delete(name, force);
         }
-        terminal.out().println("deleted queue " + name + (deletesTopic ? " and its topic" : ""));
+        print("deleted queue " + name + (deletesTopic ? " and its topic" : ""));
         return ExitCode.OK;
     }
 }

@@ -39,9 +39,7 @@ final class QueuePostponeCommand extends QueueChange {
 
     @Override
     protected void check() {
-        if ((to == null) != isCancelled) {
-            throw usage("specify either --to TIME or --cancel");
-        }
+        rejectIf((to == null) != isCancelled, "specify either --to TIME or --cancel");
     }
 
     @Override

@@ -25,7 +25,6 @@ final class QueuePurgeCommand extends QueueChange {
     @Option(
             names = "--before",
             paramLabel = "POSITION",
-            defaultValue = "end",
             description = "Purge only messages before this position: end, offset:N or time:T. Default:"
                     + " ${DEFAULT-VALUE}.")
     private String before = "end";
@@ -59,15 +58,9 @@ final class QueuePurgeCommand extends QueueChange {
         } catch (IllegalArgumentException e) {
             throw usage("--before: " + e.getMessage());
         }
-        if (!dead && !reason.isEmpty()) {
-            throw usage("--reason requires --dead");
-        }
-        if (dead && !before.equals("end")) {
-            throw usage("--before cannot be used with --dead");
-        }
-        if (dryRun == yes) {
-            throw usage("specify either --yes to purge the messages or --dry-run to count them");
-        }
+        rejectIf(!dead && !reason.isEmpty(), "--reason requires --dead");
+        rejectIf(dead && !before.equals("end"), "--before cannot be used with --dead");
+        rejectIf(dryRun == yes, "specify either --yes to purge the messages or --dry-run to count them");
     }
 
     @Override

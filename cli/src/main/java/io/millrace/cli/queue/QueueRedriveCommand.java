@@ -51,9 +51,7 @@ final class QueueRedriveCommand extends QueueChange {
 
     @Override
     protected void check() {
-        if (max < 0 || rate < 0) {
-            throw usage("--max and --rate must be 1 or more");
-        }
+        rejectIf(max < 0 || rate < 0, "--max and --rate must be 1 or more");
     }
 
     @Override

@@ -33,10 +33,7 @@ final class QueueRewindCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        String problem = options.problem();
-        if (problem != null) {
-            throw usage(problem);
-        }
+        reject(options.problem());
     }
 
     @Override

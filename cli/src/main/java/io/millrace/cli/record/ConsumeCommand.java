@@ -70,7 +70,6 @@ public final class ConsumeCommand extends ClientCommand {
     @Option(
             names = "--from",
             paramLabel = "POSITION",
-            defaultValue = "start",
             description = "Start position: start, end, offset:N (with --partition), or time:T for the first record"
                     + " at or after T, such as time:2001-01-08T00:00Z, time:-1h or time:yesterday. With"
                     + " --group, applies only if the group has no committed offset. Default: ${DEFAULT-VALUE}.")
@@ -109,7 +108,6 @@ public final class ConsumeCommand extends ClientCommand {
     @Option(
             names = "--key-separator",
             paramLabel = "TEXT",
-            defaultValue = "\t",
             description = "Separator between key and value for --format key-value. Default: a tab.")
     private String keySeparator = "\t";
 
@@ -125,32 +123,23 @@ public final class ConsumeCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (topic.isEmpty() == (queue == null)) {
-            throw usage(
-                    queue == null
-                            ? "Missing required parameter: 'TOPIC'"
-                            : "specify either TOPIC or --queue, not both");
-        }
+        rejectIf(
+                topic.isEmpty() == (queue == null),
+                queue == null ? "Missing required parameter: 'TOPIC'" : "specify either TOPIC or --queue, not both");
         try {
             start = zone.place(from);
         } catch (IllegalArgumentException e) {
             throw usage("--from " + from + ": " + e.getMessage());
         }
         for (int partition : partitions) {
-            if (partition < 0) {
-                throw usage("--partition must be 0 or more, not " + partition);
-            }
+            rejectIf(partition < 0, "--partition must be 0 or more, not " + partition);
         }
-        if (max != null && max < 0) {
-            throw usage("--max must be 0 or more, not " + max);
-        }
+        rejectIf(max != null && max < 0, "--max must be 0 or more, not " + max);
         if (start instanceof StartAt.Offset && partitions.size() != 1) {
             throw usage("--from offset:N requires exactly one --partition, because offsets are specific to a"
                     + " partition");
         }
-        if (group != null && group.isEmpty()) {
-            throw usage("--group must not be empty");
-        }
+        rejectIf(group != null && group.isEmpty(), "--group must not be empty");
     }
 
     private RecordFormat recordFormat() {

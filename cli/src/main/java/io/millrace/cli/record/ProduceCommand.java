@@ -157,19 +157,17 @@ public final class ProduceCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (format == InputFormat.LINES && (keyPointer != null || timePointer != null)) {
-            throw usage("--key and --timestamp are JSON pointers and require JSON or CSV input"
-                    + (keyPointer != null ? "; with --format lines, use --key-separator" : ""));
-        }
-        if (format != InputFormat.LINES && keySeparator != null) {
-            throw usage("--key-separator requires --format lines; for JSON and CSV, use --key POINTER");
-        }
-        if (partition != null && partition < 0) {
-            throw usage("--partition must be 0 or more, not " + partition);
-        }
-        if (maxLineBytes < 1 || maxLineBytes > 64_000_000) {
-            throw usage("--max-line-bytes must be between 1 and 64000000, not " + maxLineBytes);
-        }
+        rejectIf(
+                format == InputFormat.LINES && (keyPointer != null || timePointer != null),
+                "--key and --timestamp are JSON pointers and require JSON or CSV input"
+                        + (keyPointer != null ? "; with --format lines, use --key-separator" : ""));
+        rejectIf(
+                format != InputFormat.LINES && keySeparator != null,
+                "--key-separator requires --format lines; for JSON and CSV, use --key POINTER");
+        rejectIf(partition != null && partition < 0, "--partition must be 0 or more, not " + partition);
+        rejectIf(
+                maxLineBytes < 1 || maxLineBytes > 64_000_000,
+                "--max-line-bytes must be between 1 and 64000000, not " + maxLineBytes);
         var unused = opener();
         for (String file : files) {
             if (!file.equals("-") && !Files.exists(Path.of(file))) {
@@ -213,14 +211,10 @@ public final class ProduceCommand extends ClientCommand {
         List<Header> parsed = new ArrayList<>();
         for (String header : headers) {
             int at = header.indexOf('=');
-            if (at < 1) {
-                throw usage("--header must be KEY=VALUE, not \"" + header + "\"");
-            }
+            rejectIf(at < 1, "--header must be KEY=VALUE, not \"" + header + "\"");
             Header one = Header.of(header.substring(0, at), header.substring(at + 1));
             String problem = ReservedHeaders.problem(one.key(), one.value());
-            if (problem != null) {
-                throw usage("--header " + header + ": " + problem);
-            }
+            rejectIf(problem != null, "--header " + header + ": " + problem);
             parsed.add(one);
         }
         return List.copyOf(parsed);

@@ -50,7 +50,6 @@ public final class TailCommand extends ClientCommand {
     @Option(
             names = "--from",
             paramLabel = "POSITION",
-            defaultValue = "end",
             description = "Start position: end, start, or time:T for the first record at or after T. Default:"
                     + " ${DEFAULT-VALUE}.")
     private String from = "end";
@@ -93,9 +92,7 @@ public final class TailCommand extends ClientCommand {
         if (start instanceof StartAt.Offset) {
             throw usage("--from offset:N applies to a single partition; use 'millrace consume' instead");
         }
-        if (max != null && max < 1) {
-            throw usage("--max must be 1 or more, not " + max);
-        }
+        rejectIf(max != null && max < 1, "--max must be 1 or more, not " + max);
     }
 
     @Override

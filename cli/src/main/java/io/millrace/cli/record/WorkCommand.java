@@ -48,9 +48,8 @@ public final class WorkCommand extends ClientCommand {
     @Option(
             names = {"-c", "--concurrency"},
             paramLabel = "N",
-            defaultValue = "1",
             description = "Number of messages to process concurrently. Default: ${DEFAULT-VALUE}.")
-    private int concurrency;
+    private int concurrency = 1;
 
     @Option(
             names = {"-n", "--max"},
@@ -66,12 +65,8 @@ public final class WorkCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (concurrency < 1) {
-            throw usage("--concurrency must be 1 or more, not " + concurrency);
-        }
-        if (max != null && max < 1) {
-            throw usage("--max must be 1 or more, not " + max);
-        }
+        rejectIf(concurrency < 1, "--concurrency must be 1 or more, not " + concurrency);
+        rejectIf(max != null && max < 1, "--max must be 1 or more, not " + max);
     }
 
     @Override

@@ -42,13 +42,11 @@ final class TopicAlterCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (set.isEmpty() && reset.isEmpty() && partitions == 0) {
-            throw usage("nothing to change: specify --set KEY=VALUE, --reset KEY or --partitions N");
-        }
+        rejectIf(
+                set.isEmpty() && reset.isEmpty() && partitions == 0,
+                "nothing to change: specify --set KEY=VALUE, --reset KEY or --partitions N");
         for (String key : reset) {
-            if (set.containsKey(key)) {
-                throw usage(key + " cannot be set and reset in the same command");
-            }
+            rejectIf(set.containsKey(key), key + " cannot be set and reset in the same command");
         }
     }
 
@@ -56,16 +54,14 @@ final class TopicAlterCommand extends ClientCommand {
     protected ExitCode run(MillraceClient client) {
         if (partitions != 0) {
             TopicDescription grown = client.admin().addPartitions(name, partitions);
-            terminal.out()
-                    .println("topic " + grown.name() + " has "
-                            + grown.partitions().size() + " partitions");
+            print("topic " + grown.name() + " has " + grown.partitions().size() + " partitions");
             PlacementNote.of(grown).ifPresent(terminal.err()::println);
             if (set.isEmpty() && reset.isEmpty()) {
                 return ExitCode.OK;
             }
         }
         TopicDescription topic = client.admin().alterTopicConfig(name, set, reset);
-        terminal.out().println("settings of topic " + topic.name() + ": " + Words.of(topic.config()));
+        print("settings of topic " + topic.name() + ": " + Words.of(topic.config()));
         return ExitCode.OK;
     }
 }

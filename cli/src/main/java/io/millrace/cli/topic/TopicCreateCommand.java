@@ -76,12 +76,8 @@ final class TopicCreateCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (partitions != null && partitions < 1) {
-            throw usage("--partitions must be 1 or more, not " + partitions);
-        }
-        if (replication != null && replication < 1) {
-            throw usage("--replication must be 1 or more, not " + replication);
-        }
+        rejectIf(partitions != null && partitions < 1, "--partitions must be 1 or more, not " + partitions);
+        rejectIf(replication != null && replication < 1, "--replication must be 1 or more, not " + replication);
     }
 
     @Override
@@ -97,19 +93,19 @@ final class TopicCreateCommand extends ClientCommand {
                 placement == null);
         if (validateOnly) {
             TopicDescription valid = admin.validateTopic(topic);
-            terminal.out().println("valid: " + summary(valid) + "; the topic was not created");
+            print("valid: " + summary(valid) + "; the topic was not created");
             PlacementNote.of(valid).ifPresent(terminal.err()::println);
             return ExitCode.OK;
         }
         try {
             TopicDescription created = admin.createTopic(topic);
-            terminal.out().println("created " + summary(created));
+            print("created " + summary(created));
             PlacementNote.of(created).ifPresent(terminal.err()::println);
         } catch (MillraceException e) {
             if (!ifNotExists || e.code() != ErrorCode.TOPIC_ALREADY_EXISTS) {
                 throw e;
             }
-            terminal.out().println("exists: " + summary(admin.describeTopic(name)));
+            print("exists: " + summary(admin.describeTopic(name)));
         }
         return ExitCode.OK;
     }

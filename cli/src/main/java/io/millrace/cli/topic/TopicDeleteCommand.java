@@ -29,10 +29,10 @@ final class TopicDeleteCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        if (!yes && !terminal.inIsTerminal()) {
-            throw usage("cannot prompt for confirmation without a terminal; use --yes to delete the topic and"
-                    + " all its records");
-        }
+        rejectIf(
+                !yes && !terminal.inIsTerminal(),
+                "cannot prompt for confirmation without a terminal; use --yes to delete the topic and"
+                        + " all its records");
     }
 
     @Override
@@ -53,7 +53,7 @@ final class TopicDeleteCommand extends ClientCommand {
             }
         }
         admin.deleteTopic(name);
-        terminal.out().println("deleted topic " + name);
+        print("deleted topic " + name);
         return ExitCode.OK;
     }
 }

@@ -64,14 +64,16 @@ final class TopicEraseCommand extends ListingCommand {
 
     @Override
     protected void check() {
-        if ((key == null) == (offset == null) || (offset == null) != (partition == null)) {
-            throw usage("specify either --key, or --partition and --offset");
-        }
-        if (!yes) {
-            throw usage("erased records cannot be recovered; use --yes to erase "
-                    + (key == null ? "record " + offset + " of partition " + partition : "all records with key " + key)
-                    + " in topic " + name);
-        }
+        rejectIf(
+                (key == null) == (offset == null) || (offset == null) != (partition == null),
+                "specify either --key, or --partition and --offset");
+        rejectIf(
+                !yes,
+                "erased records cannot be recovered; use --yes to erase "
+                        + (key == null
+                                ? "record " + offset + " of partition " + partition
+                                : "all records with key " + key)
+                        + " in topic " + name);
     }
 
     @Override

@@ -70,10 +70,10 @@ final class TopicTrimCommand extends ListingCommand {
         } catch (IllegalArgumentException e) {
             throw usage("--before: " + e.getMessage());
         }
-        if (dryRun == yes) {
-            throw usage("trimmed records cannot be recovered; specify either --yes to delete them or --dry-run"
-                    + " to preview the result");
-        }
+        rejectIf(
+                dryRun == yes,
+                "trimmed records cannot be recovered; specify either --yes to delete them or --dry-run"
+                        + " to preview the result");
     }
 
     @Override
