@@ -15,6 +15,7 @@ import io.millrace.v1.ListUsersRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.LogoutRequest;
 import io.millrace.v1.RevokeTokenRequest;
+import io.millrace.v1.UserDescription;
 import io.millrace.v1.WhoAmIRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -209,55 +210,28 @@ public final class Access {
 
     /** Changes the caller's own password, which requires the current one. */
     public void changePassword(String user, String password, String currentPassword) {
-        brokers.call(
-                AccessCalls.ALTER_USER,
-                AlterUserRequest.newBuilder()
-                        .setName(user)
-                        .setPassword(password)
-                        .setCurrentPassword(currentPassword)
-                        .build());
+        alter(AlterUserRequest.newBuilder().setName(user).setPassword(password).setCurrentPassword(currentPassword));
     }
 
     /** Revokes a user's certificates with an earlier notBefore time, and closes the streams that use them. */
     public void revokeCertificates(String user, Instant before) {
-        brokers.call(
-                AccessCalls.ALTER_USER,
-                AlterUserRequest.newBuilder()
-                        .setName(user)
-                        .setCertificatesSinceMillis(before.toEpochMilli())
-                        .build());
+        alter(AlterUserRequest.newBuilder().setName(user).setCertificatesSinceMillis(before.toEpochMilli()));
     }
 
     public User changeRoles(String user, Collection<String> added, Collection<String> removed) {
-        return AccessWire.user(brokers.call(
-                        AccessCalls.ALTER_USER,
-                        AlterUserRequest.newBuilder()
-                                .setName(user)
-                                .addAllAddRoles(added)
-                                .addAllRemoveRoles(removed)
-                                .build())
-                .getUser());
+        return AccessWire.user(alter(AlterUserRequest.newBuilder()
+                .setName(user)
+                .addAllAddRoles(added)
+                .addAllRemoveRoles(removed)));
     }
 
     public User setAdministrator(String user, boolean isAdministrator) {
-        return AccessWire.user(brokers.call(
-                        AccessCalls.ALTER_USER,
-                        AlterUserRequest.newBuilder()
-                                .setName(user)
-                                .setAdministrator(isAdministrator)
-                                .build())
-                .getUser());
+        return AccessWire.user(alter(AlterUserRequest.newBuilder().setName(user).setAdministrator(isAdministrator)));
     }
 
     /** Sets a user's default namespace. Open streams and connections are not affected. */
     public User setNamespace(String user, String namespace) {
-        return AccessWire.user(brokers.call(
-                        AccessCalls.ALTER_USER,
-                        AlterUserRequest.newBuilder()
-                                .setName(user)
-                                .setNamespace(namespace)
-                                .build())
-                .getUser());
+        return AccessWire.user(alter(AlterUserRequest.newBuilder().setName(user).setNamespace(namespace)));
     }
 
     /**
@@ -265,13 +239,11 @@ public final class Access {
      * are kept.
      */
     public User setDisabled(String user, boolean isDisabled) {
-        return AccessWire.user(brokers.call(
-                        AccessCalls.ALTER_USER,
-                        AlterUserRequest.newBuilder()
-                                .setName(user)
-                                .setDisabled(isDisabled)
-                                .build())
-                .getUser());
+        return AccessWire.user(alter(AlterUserRequest.newBuilder().setName(user).setDisabled(isDisabled)));
+    }
+
+    private UserDescription alter(AlterUserRequest.Builder request) {
+        return brokers.call(AccessCalls.ALTER_USER, request.build()).getUser();
     }
 
     /** Deletes a user with its tokens and ALLOW rules. Its DENY rules and certificate revocations are kept. */

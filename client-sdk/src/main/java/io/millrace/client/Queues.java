@@ -60,15 +60,7 @@ public final class Queues {
      * @param fromStart whether to deliver the records already in the topic, rather than only new ones
      */
     public QueueSummary create(String queue, String topic, boolean fromStart, QueueSettings settings) {
-        return summary(brokers.call(
-                        Unary.CREATE_QUEUE,
-                        CreateQueueRequest.newBuilder()
-                                .setQueue(queue)
-                                .setTopic(topic)
-                                .setFromStart(fromStart)
-                                .setSettings(settings(settings))
-                                .build())
-                .getQueue());
+        return create(createRequest(queue, topic, settings).setFromStart(fromStart));
     }
 
     /**
@@ -76,15 +68,15 @@ public final class Queues {
      * Producers publish to the topic.
      */
     public QueueSummary createWithTopic(String queue, String topic, QueueSettings settings) {
-        return summary(brokers.call(
-                        Unary.CREATE_QUEUE,
-                        CreateQueueRequest.newBuilder()
-                                .setQueue(queue)
-                                .setTopic(topic)
-                                .setCreateTopic(true)
-                                .setSettings(settings(settings))
-                                .build())
-                .getQueue());
+        return create(createRequest(queue, topic, settings).setCreateTopic(true));
+    }
+
+    private static CreateQueueRequest.Builder createRequest(String queue, String topic, QueueSettings settings) {
+        return CreateQueueRequest.newBuilder().setQueue(queue).setTopic(topic).setSettings(settings(settings));
+    }
+
+    private QueueSummary create(CreateQueueRequest.Builder request) {
+        return summary(brokers.call(Unary.CREATE_QUEUE, request.build()).getQueue());
     }
 
     /** Creates the queue unless it exists. An existing queue is not changed. */

@@ -13,6 +13,7 @@ import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.DescribeTopicRequest;
 import io.millrace.v1.TopicDescription;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -387,12 +388,7 @@ public final class ClusterView {
     }
 
     private boolean hasLeaders(TopicImage image) {
-        for (BrokerAddress leader : image.leaders()) {
-            if (leader == null || known.isDown(leader)) {
-                return false;
-            }
-        }
-        return true;
+        return Arrays.stream(image.leaders()).noneMatch(leader -> leader == null || known.isDown(leader));
     }
 
     /** Returns a broker to use when no leader is known. */

@@ -1,6 +1,6 @@
 package io.millrace.client.transport;
 
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Host and port of a broker. */
@@ -41,16 +41,14 @@ public record BrokerAddress(String host, int port) {
 
     /** Parses {@code host:port,host:port}, with at least one address. */
     public static List<BrokerAddress> parseList(String text) {
-        List<BrokerAddress> addresses = new ArrayList<>();
-        for (String each : text.split(",")) {
-            if (!each.isBlank()) {
-                addresses.add(parse(each.trim()));
-            }
-        }
+        List<BrokerAddress> addresses = Arrays.stream(text.split(","))
+                .filter(each -> !each.isBlank())
+                .map(each -> parse(each.trim()))
+                .toList();
         if (addresses.isEmpty()) {
             throw new IllegalArgumentException("bootstrap must list at least one broker, as host:port,host:port");
         }
-        return List.copyOf(addresses);
+        return addresses;
     }
 
     @Override

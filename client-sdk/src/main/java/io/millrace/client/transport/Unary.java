@@ -96,7 +96,7 @@ import io.millrace.v1.UnparkKeyResponse;
  * @param <Q> type of the request
  * @param <R> type of the response
  */
-public final class Unary<Q, R> {
+public record Unary<Q, R>(MethodDescriptor<Q, R> method, Effect whenUnknown) {
     public static final Unary<CreateTopicRequest, CreateTopicResponse> CREATE_TOPIC =
             once(AdminServiceGrpc.getCreateTopicMethod());
     public static final Unary<ListTopicsRequest, ListTopicsResponse> LIST_TOPICS =
@@ -183,14 +183,6 @@ public final class Unary<Q, R> {
     public static final Unary<PostponeMessageRequest, PostponeMessageResponse> POSTPONE_MESSAGE =
             repeatable(QueueServiceGrpc.getPostponeMessageMethod());
 
-    private final MethodDescriptor<Q, R> method;
-    private final Effect whenUnknown;
-
-    private Unary(MethodDescriptor<Q, R> method, Effect whenUnknown) {
-        this.method = method;
-        this.whenUnknown = whenUnknown;
-    }
-
     /** An idempotent call: after a lost response it is simply retried. */
     static <Q, R> Unary<Q, R> repeatable(MethodDescriptor<Q, R> method) {
         return new Unary<>(method, Effect.NOT_WRITTEN);
@@ -204,17 +196,9 @@ public final class Unary<Q, R> {
         return new Unary<>(method, Effect.UNKNOWN);
     }
 
-    MethodDescriptor<Q, R> method() {
-        return method;
-    }
-
     /** Returns whether the call is idempotent. */
     public boolean isRepeatable() {
         return whenUnknown == Effect.NOT_WRITTEN;
-    }
-
-    Effect whenUnknown() {
-        return whenUnknown;
     }
 
     @Override
