@@ -56,12 +56,10 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
                 Math.max(1, Runtime.getRuntime().availableProcessors() / 4), NioIoHandler.newFactory());
         QueueRouter router = new QueueRouter(core, around);
-        AmqpQueues queues = new AmqpQueues(core, config, router, around.health(), around.calls(), around.nanos());
-        Publisher publisher =
-                new Publisher(core, router, loops, around.calls(), InstantSource.system(), around.nanos());
+        AmqpQueues queues = new AmqpQueues(core, config, router, around);
+        Publisher publisher = new Publisher(core, router, loops, InstantSource.system(), around);
         ExchangesByVhost exchanges = new ExchangesByVhost(core, queues, around.calls());
-        QueueMaintenance care =
-                new QueueMaintenance(core, queues, exchanges, router, publisher, around.calls(), around.nanos());
+        QueueMaintenance care = new QueueMaintenance(core, queues, exchanges, router, publisher, around);
         core.queues().dispatch().listen(care);
         Services services = new Services(
                 queues,

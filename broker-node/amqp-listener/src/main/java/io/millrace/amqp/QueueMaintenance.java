@@ -7,12 +7,11 @@ import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.amqp.topology.UnusedQueues;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueListener;
 import java.util.UUID;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongSupplier;
 
 /** What the leader of a queue does for it without a request: dead letters, and the end of unused queues. Thread safe. */
 public final class QueueMaintenance implements QueueListener {
@@ -21,18 +20,16 @@ public final class QueueMaintenance implements QueueListener {
     private final AmqpQueues queues;
     private final AtomicBoolean isLooking = new AtomicBoolean();
 
-    /** @param calls runs calls that block */
     public QueueMaintenance(
             Core core,
             AmqpQueues queues,
             ExchangesByVhost exchanges,
             QueueRouter router,
             Publisher publisher,
-            Executor calls,
-            LongSupplier nanos) {
-        this.deadLetters = new DeadLetterMoves(core.queues(), queues, exchanges, router, publisher, calls, nanos);
+            FrontEndContext context) {
+        this.deadLetters = new DeadLetterMoves(core.queues(), queues, exchanges, router, publisher, context);
         this.queues = queues;
-        this.unused = new UnusedQueues(core.partitions(), queues, router, nanos);
+        this.unused = new UnusedQueues(core.partitions(), queues, router, context.nanos());
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.Properties;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Lane;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.admin.DeadMessages;
 import io.millrace.broker.queue.admin.PageTurns;
@@ -75,22 +76,20 @@ public final class DeadLetterMoves {
     /** The queues whose dead messages are being copied, and whether others died since that began. */
     private final Map<QualifiedName, Boolean> moving = new ConcurrentHashMap<>();
 
-    /** @param calls runs calls that block */
     public DeadLetterMoves(
             QueueCore core,
             AmqpQueues queues,
             ExchangesByVhost exchanges,
             QueueRouter router,
             Publisher publisher,
-            Executor calls,
-            LongSupplier nanos) {
+            FrontEndContext context) {
         this.core = core;
         this.queues = queues;
         this.exchanges = exchanges;
         this.router = router;
         this.publisher = publisher;
-        this.calls = calls;
-        this.nanos = nanos;
+        this.calls = context.calls();
+        this.nanos = context.nanos();
         this.turns = new PageTurns(core.loader().admission().limitBytes(Lane.QUEUE_READ) / 4, calls);
     }
 

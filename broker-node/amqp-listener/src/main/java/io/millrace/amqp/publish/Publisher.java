@@ -8,6 +8,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -48,21 +49,15 @@ public final class Publisher {
     /** The queues that have stored messages with an expiration since the last {@link #reportExpiring}, by topic. */
     private final Map<UUID, AmqpQueue> expiring = new ConcurrentHashMap<>();
 
-    /** @param calls runs calls that block */
     public Publisher(
-            Core core,
-            QueueRouter router,
-            EventLoopGroup loops,
-            Executor calls,
-            InstantSource clock,
-            LongSupplier nanos) {
+            Core core, QueueRouter router, EventLoopGroup loops, InstantSource clock, FrontEndContext context) {
         this.core = core;
         this.batchMemory = new Admission(core.admission().limitBytes(Lane.APPEND), 0, Duration.ZERO);
         this.router = router;
         this.loops = loops;
-        this.calls = calls;
+        this.calls = context.calls();
         this.clock = clock;
-        this.nanos = nanos;
+        this.nanos = context.nanos();
     }
 
     /**

@@ -11,12 +11,12 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
-import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -54,22 +54,14 @@ public final class AmqpQueues {
     private final ExclusiveQueues exclusive;
     private final AutoDeletes autoDeletes;
 
-    /**
-     * @param calls runs calls that block
-     */
-    public AmqpQueues(
-            Core core,
-            BrokerConfig config,
-            QueueRouter router,
-            ClusterHealth health,
-            Executor calls,
-            LongSupplier nanos) {
+    public AmqpQueues(Core core, BrokerConfig config, QueueRouter router, FrontEndContext context) {
+        LongSupplier nanos = context.nanos();
         this.core = core;
         this.router = router;
-        this.calls = calls;
+        this.calls = context.calls();
         this.topics = new QueueTopics(core, config, calls, nanos);
-        this.exclusive =
-                new ExclusiveQueues(config.cluster().brokerId(), core.partitions(), health, this, router, nanos);
+        this.exclusive = new ExclusiveQueues(
+                config.cluster().brokerId(), core.partitions(), context.health(), this, router, nanos);
         this.autoDeletes = new AutoDeletes(core.metadata(), this, router, consumers, nanos);
     }
 

@@ -237,7 +237,7 @@ public final class OpenShards implements AutoCloseable {
 
     private static FaultException refused(String resource, Throwable cause) {
         if (cause instanceof StorageException storage && storage.kind() == StorageException.Kind.NEWER_FORMAT) {
-            return refused(
+            return Faults.failed(
                     ErrorCode.NEWER_FORMAT,
                     resource,
                     "The files of the shard were written by a newer version of Millrace: " + cause.getMessage()
@@ -246,20 +246,16 @@ public final class OpenShards implements AutoCloseable {
         }
         String closed = "Cannot open a shard that is required for startup: " + cause.getMessage();
         return FailureKind.of(cause) == FailureKind.OUTSIDE
-                ? refused(
+                ? Faults.failed(
                         ErrorCode.DIRECTORY_NOT_WRITABLE,
                         resource,
                         closed + ". Its files are not damaged. Fix the cause and restart the broker.",
                         cause)
-                : refused(
+                : Faults.failed(
                         ErrorCode.DAMAGED_DIRECTORY,
                         resource,
                         closed + ". Check its files with `millrace inspect`, and restore the directory from a backup.",
                         cause);
-    }
-
-    private static FaultException refused(ErrorCode code, String resource, String message, Throwable cause) {
-        return Faults.failed(code, resource, message, cause);
     }
 
     private void quarantine(int id, Throwable cause) {

@@ -39,7 +39,7 @@ record JsonRequests(Admission admission, Executor executor, Executor bulk) {
     CompletableFuture<byte[]> read(HttpCall call, Caller caller, boolean lacksLogin, Message prototype) {
         if (lacksLogin && call.isLarge()) {
             return CompletableFuture.failedFuture(
-                    invalid("Unauthenticated requests are limited to " + Admission.LOGIN_BYTES + " bytes."));
+                    Faults.invalid("", "Unauthenticated requests are limited to " + Admission.LOGIN_BYTES + " bytes."));
         }
         long limitBytes = lacksLogin ? Admission.LOGIN_BYTES : ParsedSize.limitBytes(admission);
         Executor threads = call.isLarge() ? bulk : executor;
@@ -88,11 +88,9 @@ record JsonRequests(Admission admission, Executor executor, Executor bulk) {
 
     private static FaultException unreadable(IOException cause) {
         String reason = String.valueOf(cause.getMessage());
-        return invalid("Failed to parse the request: "
-                + (reason.length() <= MAX_REASON_CHARS ? reason : reason.substring(0, MAX_REASON_CHARS) + "…"));
-    }
-
-    private static FaultException invalid(String message) {
-        return Faults.invalid("", message);
+        return Faults.invalid(
+                "",
+                "Failed to parse the request: "
+                        + (reason.length() <= MAX_REASON_CHARS ? reason : reason.substring(0, MAX_REASON_CHARS) + "…"));
     }
 }

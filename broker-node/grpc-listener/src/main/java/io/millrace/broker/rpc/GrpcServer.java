@@ -12,16 +12,13 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.core.LeaderWait;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
-import io.millrace.broker.rpc.admin.EraseCalls;
 import io.millrace.broker.rpc.admin.NamespaceService;
-import io.millrace.broker.rpc.admin.VerifyCalls;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
@@ -32,10 +29,8 @@ import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.RequestId;
 import io.millrace.broker.rpc.fetch.FetchService;
 import io.millrace.broker.rpc.group.GroupService;
-import io.millrace.broker.rpc.group.GroupWire;
 import io.millrace.broker.rpc.group.PositionService;
 import io.millrace.broker.rpc.produce.ProduceService;
-import io.millrace.broker.rpc.produce.Publishing;
 import io.millrace.broker.rpc.queue.QueueService;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.broker.tls.ClientCertificate;
@@ -107,17 +102,8 @@ public final class GrpcServer {
                 settings.pendingLogins());
         Deadlines deadlines = new Deadlines(settings.requestTimeout(), settings.nanos());
         HealthStatusManager health = new HealthStatusManager();
-        PositionService positions = new PositionService(
-                core.groups().positions(), core.partitions(), settings.forwarding(), errors, deadlines);
-        GroupService groups = new GroupService(
-                core.groups(),
-                core.partitions(),
-                settings.forwarding(),
-                new GroupWire(core.partitions(), settings.random()),
-                errors,
-                deadlines,
-                gate,
-                settings.wallClock());
+        PositionService positions = new PositionService(core, settings, errors, deadlines);
+        GroupService groups = new GroupService(core, settings, errors, deadlines, gate);
         Transport transport = new Transport(core.admission(), settings, core.logins()::isRequired, errors);
         NettyServerBuilder builder = transport.serverBuilder();
         // with gRPC's own threads, as for the clients in this broker
@@ -142,52 +128,13 @@ public final class GrpcServer {
                 .intercept(gate)
                 // The interceptor that is added last runs first, so the gate's errors have the request id too.
                 .intercept(new RequestId(settings.random()))
-                .addService(new ProduceService(
-                        core.appends(),
-                        new Publishing(
-                                core.plainRecords(),
-                                core.jointRecords(),
-                                settings.forwarding(),
-                                errors,
-                                deadlines,
-                                settings.blocking()),
-                        settings.forwarding(),
-                        core.producerIds(),
-                        transport.arrays(),
-                        errors,
-                        deadlines,
-                        gate))
+                .addService(new ProduceService(core, settings, transport.arrays(), errors, deadlines, gate))
                 .addService(new FetchService(core, settings, errors, deadlines, gate, positions::claim))
-                .addService(new AdminService(
-                        core.metadata(),
-                        core.partitions(),
-                        core.topics(),
-                        errors,
-                        deadlines,
-                        settings.health(),
-                        new VerifyCalls(core.verification(), core.partitions(), errors, gate),
-                        new EraseCalls(core.erasures(), core.partitions(), errors, gate),
-                        settings.brokerChanges(),
-                        settings.history(),
-                        settings.brokerId(),
-                        settings.version(),
-                        settings.wallClock(),
-                        new LeaderWait(
-                                core.partitions(),
-                                settings.blocking(),
-                                settings.requestTimeout().toMillis())))
+                .addService(new AdminService(core, settings, errors, deadlines, gate))
                 .addService(positions)
                 .addService(groups)
                 .addService(new NamespaceService(core.namespaces(), groups::count, errors))
-                .addService(new QueueService(
-                        core.queues(),
-                        core.partitions(),
-                        settings.forwarding(),
-                        errors,
-                        deadlines,
-                        gate,
-                        settings.random(),
-                        settings.wallClock()))
+                .addService(new QueueService(core, settings, errors, deadlines, gate))
                 .addService(new AccessService(
                         core.logins(), () -> core.metadata().image().access(), core.unready(), errors))
                 .addService(health.getHealthService())

@@ -1,6 +1,6 @@
 package io.millrace.broker.cluster;
 
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
@@ -41,13 +41,10 @@ public record Address(String host, int port) {
 
     /** Parses a comma-separated list; an empty text gives an empty list. */
     public static List<Address> parseList(String text) {
-        List<Address> all = new ArrayList<>();
-        for (String one : text.split(",", -1)) {
-            if (!one.isBlank()) {
-                all.add(parse(one));
-            }
-        }
-        return List.copyOf(all);
+        return Arrays.stream(text.split(",", -1))
+                .filter(one -> !one.isBlank())
+                .map(Address::parse)
+                .toList();
     }
 
     @Override

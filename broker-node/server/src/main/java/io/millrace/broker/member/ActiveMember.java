@@ -77,16 +77,7 @@ public final class ActiveMember implements AutoCloseable {
         this.view = view;
         int self = membership.self().broker();
         new ReplicaCalls(membership.self(), own, copies, view, nanos).register(leaders.handlers());
-        this.calls = new MemberCalls(
-                membership.member(),
-                membership.formation(),
-                membership.book(),
-                own,
-                leaders.handlers(),
-                replicaCheck,
-                membership.server(),
-                this::moveFailures,
-                nanos);
+        this.calls = new MemberCalls(membership, own, leaders.handlers(), replicaCheck, this::moveFailures, nanos);
         this.follower = new MetadataFollower(
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, membership.leaders(), membership.peers(), self, nanos);

@@ -54,22 +54,19 @@ final class MemberCalls implements LocalMember {
 
     /** @param moveFailures the last failure of each shard's move, by shard */
     MemberCalls(
-            Member self,
-            Formation formation,
-            PeerBook book,
+            Membership membership,
             OwnReplicas own,
             PeerHandlers handlers,
             ReplicaCheck replicaCheck,
-            PeerServer server,
             Supplier<Map<Integer, String>> moveFailures,
             LongSupplier nanos) {
-        this.self = self;
-        this.formation = formation;
-        this.book = book;
+        this.self = membership.member();
+        this.formation = membership.formation();
+        this.book = membership.book();
         this.own = own;
         this.handlers = handlers;
         this.replicaCheck = replicaCheck;
-        this.server = server;
+        this.server = membership.server();
 
         this.moveFailures = moveFailures;
         this.nanos = nanos;

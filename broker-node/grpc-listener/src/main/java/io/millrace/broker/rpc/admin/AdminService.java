@@ -12,6 +12,7 @@ import io.millrace.broker.admin.Finalization;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.core.Core;
 import io.millrace.broker.core.LeaderWait;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -34,6 +35,7 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -76,7 +78,6 @@ import io.millrace.v1.TrimTopicResponse;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.VerifyReplicasResponse;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -109,42 +110,23 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private final VerifyCalls verifyCalls;
     private final EraseCalls eraseCalls;
     private final BrokerChanges brokerChanges;
-    private final History history;
-    private final int brokerId;
-    private final String version;
-    private final InstantSource wallClock;
+    private final GrpcSettings settings;
     private final Finalization finalization;
     private final LeaderWait leaderWait;
 
-    public AdminService(
-            MetadataShard metadata,
-            Partitions partitions,
-            Topics topics,
-            Errors errors,
-            Deadlines deadlines,
-            ClusterHealth health,
-            VerifyCalls verifyCalls,
-            EraseCalls eraseCalls,
-            BrokerChanges brokerChanges,
-            History history,
-            int brokerId,
-            String version,
-            InstantSource wallClock,
-            LeaderWait leaderWait) {
-        this.metadata = metadata;
-        this.partitions = partitions;
-        this.topics = topics;
+    public AdminService(Core core, GrpcSettings settings, Errors errors, Deadlines deadlines, Gate gate) {
+        this.metadata = core.metadata();
+        this.partitions = core.partitions();
+        this.topics = core.topics();
+        this.settings = settings;
         this.errors = errors;
         this.deadlines = deadlines;
-        this.health = health;
-        this.verifyCalls = verifyCalls;
-        this.eraseCalls = eraseCalls;
-        this.brokerChanges = brokerChanges;
-        this.history = history;
-        this.brokerId = brokerId;
-        this.version = version;
-        this.wallClock = wallClock;
-        this.leaderWait = leaderWait;
+        this.health = settings.health();
+        this.verifyCalls = new VerifyCalls(core.verification(), partitions, errors, gate);
+        this.eraseCalls = new EraseCalls(core.erasures(), partitions, errors, gate);
+        this.brokerChanges = settings.brokerChanges();
+        this.leaderWait = new LeaderWait(
+                partitions, settings.blocking(), settings.requestTimeout().toMillis());
         this.finalization = new Finalization(metadata, health);
     }
 
@@ -366,8 +348,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> responses) {
         Unary.answer(responses, errors, () -> {
             ClusterImage image = metadata.image();
-            DescribeClusterResponse.Builder response =
-                    DescribeClusterResponse.newBuilder().setVersion(version).setProtocol(Gate.PROTOCOL);
+            DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder()
+                    .setVersion(settings.version())
+                    .setProtocol(Gate.PROTOCOL);
             if (image.clusterId() != null) {
                 response.setClusterId(IdBytes.of(image.clusterId()));
             }
@@ -379,7 +362,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 view.moves().forEach(move -> response.addMoves(description(move)));
             }
             return response.setFormats(image.formats())
-                    .setNowMillis(wallClock.millis())
+                    .setNowMillis(settings.wallClock().millis())
                     .build();
         });
     }
@@ -409,14 +392,15 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             Set<String> of = new HashSet<>(request.getOfList());
             Caller caller = Callers.current();
             boolean seesAll = caller.may(Operation.MONITOR, Resource.CLUSTER);
-            History.Look look = history.look(
-                    caller,
-                    name -> (seesAll || sees(caller, name))
-                            && (figures.isEmpty() || figures.contains(name.figure()))
-                            && (of.isEmpty() || of.contains(name.of().name())),
-                    request.getSamples());
+            History.Look look = settings.history()
+                    .look(
+                            caller,
+                            name -> (seesAll || sees(caller, name))
+                                    && (figures.isEmpty() || figures.contains(name.figure()))
+                                    && (of.isEmpty() || of.contains(name.of().name())),
+                            request.getSamples());
             ReadHistoryResponse.Builder response = ReadHistoryResponse.newBuilder()
-                    .setBroker(brokerId)
+                    .setBroker(settings.brokerId())
                     .setNewestMillis(look.newestMillis())
                     .setStepMillis((int) History.STEP.toMillis());
             for (History.Series series : look.series()) {
@@ -535,7 +519,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 .setKind(entry.kind().name().toLowerCase(Locale.ROOT))
                 .setLeader(leader.broker())
                 .setTerm(leader.term())
-                .setAppliedIndex(view.appliedIndex(entry.id(), leader.broker(), brokerId));
+                .setAppliedIndex(view.appliedIndex(entry.id(), leader.broker(), settings.brokerId()));
         for (int broker : entry.replicas()) {
             ReplicaState replica = view.replica(entry.id(), broker);
             ReplicaDescription.Builder one =

@@ -7,6 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.group.Explainer;
 import io.millrace.broker.group.Explanation;
@@ -26,6 +27,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
 import io.millrace.error.Fault;
@@ -72,23 +74,15 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     private final Gate gate;
     private final InstantSource wallClock;
 
-    public GroupService(
-            GroupCore groups,
-            Partitions partitions,
-            @Nullable Forwarding forwarding,
-            GroupWire wire,
-            Errors errors,
-            Deadlines deadlines,
-            Gate gate,
-            InstantSource wallClock) {
-        this.groups = groups;
-        this.partitions = partitions;
-        this.forwarding = forwarding;
-        this.wire = wire;
+    public GroupService(Core core, GrpcSettings settings, Errors errors, Deadlines deadlines, Gate gate) {
+        this.groups = core.groups();
+        this.partitions = core.partitions();
+        this.forwarding = settings.forwarding();
+        this.wire = new GroupWire(partitions, settings.random());
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
-        this.wallClock = wallClock;
+        this.wallClock = settings.wallClock();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.millrace.broker.rpc.group;
 
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCall;
@@ -13,6 +14,7 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
+import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.call.WireBytes;
@@ -43,15 +45,10 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     private final Errors errors;
     private final Deadlines deadlines;
 
-    public PositionService(
-            Positions positions,
-            Partitions partitions,
-            @Nullable Forwarding forwarding,
-            Errors errors,
-            Deadlines deadlines) {
-        this.positions = positions;
-        this.partitions = partitions;
-        this.forwarding = forwarding;
+    public PositionService(Core core, GrpcSettings settings, Errors errors, Deadlines deadlines) {
+        this.positions = core.groups().positions();
+        this.partitions = core.partitions();
+        this.forwarding = settings.forwarding();
         this.errors = errors;
         this.deadlines = deadlines;
     }

@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.produce;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.produce.Appends;
@@ -11,6 +12,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.protocol.MessageArrays;
 import io.millrace.v1.OpenProducerRequest;
@@ -37,18 +39,12 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
     private final MessageArrays arrays;
 
     public ProduceService(
-            Appends appends,
-            Publishing publishing,
-            @Nullable Forwarding forwarding,
-            ProducerIds producerIds,
-            MessageArrays arrays,
-            Errors errors,
-            Deadlines deadlines,
-            Gate gate) {
-        this.appends = appends;
-        this.publishing = publishing;
-        this.forwarding = forwarding;
-        this.producerIds = producerIds;
+            Core core, GrpcSettings settings, MessageArrays arrays, Errors errors, Deadlines deadlines, Gate gate) {
+        this.appends = core.appends();
+        this.forwarding = settings.forwarding();
+        this.publishing = new Publishing(
+                core.plainRecords(), core.jointRecords(), forwarding, errors, deadlines, settings.blocking());
+        this.producerIds = core.producerIds();
         this.arrays = arrays;
         this.errors = errors;
         this.deadlines = deadlines;

@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.metadata.image.Placement;
@@ -31,6 +32,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
@@ -90,23 +92,15 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     private final RandomGenerator random;
     private final InstantSource wallClock;
 
-    public QueueService(
-            QueueCore queues,
-            Partitions partitions,
-            @Nullable Forwarding forwarding,
-            Errors errors,
-            Deadlines deadlines,
-            Gate gate,
-            RandomGenerator random,
-            InstantSource wallClock) {
-        this.queues = queues;
-        this.partitions = partitions;
-        this.forwarding = forwarding;
+    public QueueService(Core core, GrpcSettings settings, Errors errors, Deadlines deadlines, Gate gate) {
+        this.queues = core.queues();
+        this.partitions = core.partitions();
+        this.forwarding = settings.forwarding();
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
-        this.random = random;
-        this.wallClock = wallClock;
+        this.random = settings.random();
+        this.wallClock = settings.wallClock();
     }
 
     private QueueAdmin admin() {

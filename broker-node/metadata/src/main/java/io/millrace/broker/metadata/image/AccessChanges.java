@@ -8,7 +8,6 @@ import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -137,19 +136,19 @@ public final class AccessChanges {
             return refused("user/" + token.user(), "There is no such user.");
         }
         if (token.isSession() && !user.verifiers().equals(checked)) {
-            return new Outcome.Refused(Fault.of(
+            return Outcome.refused(
                     ErrorCode.UNAUTHENTICATED,
                     "",
-                    "Login failed because the password has just changed. Log in with the new password."));
+                    "Login failed because the password has just changed. Log in with the new password.");
         }
         if (!token.parent().isEmpty() && image.formats() < Formats.THIRD) {
             return needsThirdFormats();
         }
         if (!token.parent().isEmpty() && !access.tokens().containsKey(token.parent())) {
-            return new Outcome.Refused(Fault.of(
+            return Outcome.refused(
                     ErrorCode.UNAUTHENTICATED,
                     "",
-                    "Cannot create the token, because the login session has ended. Log in again."));
+                    "Cannot create the token, because the login session has ended. Log in again.");
         }
         Map<String, Token> next = new HashMap<>(access.tokens());
         next.values().removeIf(each -> each.isExpired(token.createdMillis()));
@@ -234,6 +233,6 @@ public final class AccessChanges {
     }
 
     private static Outcome refused(String resource, String message) {
-        return new Outcome.Refused(Fault.of(ErrorCode.INVALID_REQUEST, resource, message));
+        return Outcome.refused(ErrorCode.INVALID_REQUEST, resource, message);
     }
 }

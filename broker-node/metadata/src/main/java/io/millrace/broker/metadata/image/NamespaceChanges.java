@@ -68,6 +68,6 @@ public final class NamespaceChanges {
     }
 
     private static Outcome refused(ErrorCode code, Namespace namespace, String message) {
-        return new Outcome.Refused(Fault.of(code, namespace.resource(), message));
+        return Outcome.refused(code, namespace.resource(), message);
     }
 }

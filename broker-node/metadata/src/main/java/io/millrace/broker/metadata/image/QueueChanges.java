@@ -3,7 +3,6 @@ package io.millrace.broker.metadata.image;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -101,6 +100,6 @@ public final class QueueChanges {
     }
 
     private static Outcome refused(ErrorCode code, String queue, String message) {
-        return new Outcome.Refused(Fault.of(code, QueueEntry.resource(queue), message));
+        return Outcome.refused(code, QueueEntry.resource(queue), message);
     }
 }

@@ -249,7 +249,7 @@ public final class TopicChanges {
         }
         String reason = refusal(topic, count, image.formats());
         if (reason != null) {
-            return new Outcome.Refused(Fault.of(ErrorCode.INVALID_REQUEST, topic.resource(), reason));
+            return Outcome.refused(ErrorCode.INVALID_REQUEST, topic.resource(), reason);
         }
         List<KeyRange> ranges = topic.placement() == Placement.RANGES
                 ? KeyRange.split(
