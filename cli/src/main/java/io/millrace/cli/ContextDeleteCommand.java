@@ -24,7 +24,7 @@ final class ContextDeleteCommand extends TerminalCommand {
             throw ContextCommand.unknown(name);
         }
         file.write(contexts.without(name));
-        terminal.err().println("deleted context " + name);
+        printError("deleted context " + name);
         return ExitCode.OK.number();
     }
 }

@@ -23,8 +23,7 @@ final class ContextListCommand extends TerminalCommand {
         if (output.isForScripts()) {
             output.printValue(terminal, contexts);
         } else if (contexts.byName().isEmpty()) {
-            terminal.err()
-                    .println("No contexts found. Create one with 'millrace context set NAME --bootstrap HOST:PORT'.");
+            printError("No contexts found. Create one with 'millrace context set NAME --bootstrap HOST:PORT'.");
         } else {
             Table table = new Table("IN USE", "CONTEXT", "BROKERS", "FORWARD", "TLS", "NAMESPACE");
             contexts.byName()

@@ -73,9 +73,8 @@ final class ContextSetCommand extends TerminalCommand {
                                 tls.config(Map.of(), null),
                                 ConnectionOptions.checkedNamespace(namespace)));
         file.write(use ? next.using(name) : next);
-        terminal.err()
-                .println("set context " + name + " to " + bootstrap
-                        + (use || name.equals(next.current()) ? " (current context)" : ""));
+        printError("set context " + name + " to " + bootstrap
+                + (use || name.equals(next.current()) ? " (current context)" : ""));
         return ExitCode.OK.number();
     }
 }

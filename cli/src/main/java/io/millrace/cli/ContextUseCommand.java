@@ -24,11 +24,9 @@ final class ContextUseCommand extends TerminalCommand {
             throw ContextCommand.unknown(name);
         }
         file.write(contexts.using(name));
-        terminal.err().println("switched to context " + name);
+        printError("switched to context " + name);
         if (!terminal.environment().getOrDefault("MILLRACE_BOOTSTRAP", "").isEmpty()) {
-            terminal.err()
-                    .println(
-                            "MILLRACE_BOOTSTRAP is set and overrides the current context. Unset it to use the context.");
+            printError("MILLRACE_BOOTSTRAP is set and overrides the current context. Unset it to use the context.");
         }
         return ExitCode.OK.number();
     }

@@ -40,11 +40,10 @@ public final class LoginCommand extends ClientCommand {
     protected ExitCode run(MillraceClient client) throws IOException {
         Access.Login login = client.access().login(user, password.read(terminal, user, false));
         file(terminal).set(connection.target(terminal).bootstrap(), login.token());
-        terminal.err().println("logged in as " + user + " until " + login.expires());
+        printError("logged in as " + user + " until " + login.expires());
         if (connection.namesLogin(terminal)) {
-            terminal.err()
-                    .println(
-                            "this session is not used by commands that specify a certificate or a token file, as this one did");
+            printError(
+                    "this session is not used by commands that specify a certificate or a token file, as this one did");
         }
         return ExitCode.OK;
     }

@@ -17,7 +17,7 @@ public final class LogoutCommand extends ClientCommand {
         try {
             client.access().logout();
         } catch (InvalidRequestException e) {
-            terminal.err().println("the session has already ended");
+            printError("the session has already ended");
         }
         if (!connection.namesLogin(terminal)) {
             LoginCommand.file(terminal).set(connection.target(terminal).bootstrap(), null);

@@ -56,11 +56,10 @@ final class TokenCreateCommand extends ClientCommand {
         Access.Login token =
                 client.access().createToken(user, name, lifetime == null ? Duration.ofDays(days) : lifetime, proof);
         print(token.token());
-        terminal.err().println("valid until " + token.expires());
+        printError("valid until " + token.expires());
         if (proof.isEmpty() && CurrentPassword.isNeeded(caller)) {
-            terminal.err()
-                    .println("This token expires with your login session. For a longer-lived token, add"
-                            + " --current-password-file or contact an administrator.");
+            printError("This token expires with your login session. For a longer-lived token, add"
+                    + " --current-password-file or contact an administrator.");
         }
         return ExitCode.OK;
     }

@@ -10,16 +10,7 @@ import java.util.List;
 import java.util.UUID;
 
 /** The topic of a benchmark. If the benchmark created the topic, {@link #close} deletes it. */
-final class BenchTopic implements AutoCloseable {
-    private final Admin admin;
-    private final TopicDescription topic;
-    private final boolean isOurs;
-
-    private BenchTopic(Admin admin, TopicDescription topic, boolean isOurs) {
-        this.admin = admin;
-        this.topic = topic;
-        this.isOurs = isOurs;
-    }
+record BenchTopic(Admin admin, TopicDescription topic, boolean isOurs) implements AutoCloseable {
 
     static BenchTopic existing(Admin admin, String name) {
         return new BenchTopic(admin, admin.describeTopic(name), false);

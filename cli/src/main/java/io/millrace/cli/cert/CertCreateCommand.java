@@ -54,8 +54,7 @@ final class CertCreateCommand extends TerminalCommand {
         CertificateFolder folder = options.folder();
         folder.create(hosts);
         options.explain(folder, hosts.keySet(), terminal.err());
-        terminal.err()
-                .println("clients need the CA certificate " + options.out().resolve("ca.pem"));
+        printError("clients need the CA certificate " + options.out().resolve("ca.pem"));
         return ExitCode.OK.number();
     }
 }

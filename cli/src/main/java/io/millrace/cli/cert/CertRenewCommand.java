@@ -36,9 +36,8 @@ final class CertRenewCommand extends TerminalCommand {
         CertificateFolder folder = options.folder();
         List<Integer> brokers = folder.renew(authority);
         if (authority) {
-            terminal.err()
-                    .println("first copy " + options.out().resolve("ca.pem")
-                            + " to all brokers and clients, and wait 10 seconds");
+            printError("first copy " + options.out().resolve("ca.pem")
+                    + " to all brokers and clients, and wait 10 seconds");
         }
         options.explain(folder, brokers, terminal.err());
         return ExitCode.OK.number();

@@ -31,7 +31,7 @@ final class CertUserCommand extends TerminalCommand {
     @Override
     public Integer call() throws IOException, GeneralSecurityException {
         Path folder = options.folder().user(name);
-        terminal.err().println("wrote the certificate, its private key and the CA certificate to " + folder);
+        printError("wrote the certificate, its private key and the CA certificate to " + folder);
         return ExitCode.OK.number();
     }
 }

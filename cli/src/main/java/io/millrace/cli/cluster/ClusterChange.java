@@ -64,13 +64,11 @@ abstract class ClusterChange extends ClientCommand {
                 state = String.valueOf(e.getMessage());
             }
             if (!state.isEmpty() && !state.equals(said)) {
-                terminal.err().println(state);
+                printError(state);
                 said = state;
             }
             if (terminal.nanos().getAsLong() - start > TimeUnit.MILLISECONDS.toNanos(patience.toMillis())) {
-                terminal.err()
-                        .println("timed out after " + Durations.format(patience)
-                                + "; the moves continue in the background");
+                printError("timed out after " + Durations.format(patience) + "; the moves continue in the background");
                 return ExitCode.UNAVAILABLE;
             }
             var unused = new CountDownLatch(1).await(LOOK_MILLIS, TimeUnit.MILLISECONDS);

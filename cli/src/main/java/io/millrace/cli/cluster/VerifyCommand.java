@@ -84,7 +84,7 @@ public final class VerifyCommand extends ListingCommand {
                                 damaged.add(damage);
                                 if (!isForScripts()) {
                                     progress.clear();
-                                    terminal.err().println(terminal.errStyle().bad("damaged: ") + name(damage));
+                                    printError(terminal.errStyle().bad("damaged: ") + name(damage));
                                 }
                             }
 

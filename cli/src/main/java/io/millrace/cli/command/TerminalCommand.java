@@ -20,6 +20,10 @@ public abstract class TerminalCommand implements Callable<Integer> {
         terminal.out().println(line);
     }
 
+    protected final void printError(String line) {
+        terminal.err().println(line);
+    }
+
     /** Throws a usage error if the options are invalid. */
     protected final void rejectIf(boolean isInvalid, String message) {
         if (isInvalid) {

@@ -20,7 +20,7 @@ final class GroupListCommand extends ListingCommand {
         if (isForScripts()) {
             printValue(listing);
         } else if (listing.groups().isEmpty()) {
-            terminal.err().println("No groups found. Create one with 'millrace consume TOPIC --group NAME'.");
+            printError("No groups found. Create one with 'millrace consume TOPIC --group NAME'.");
         } else {
             Table table = new Table("GROUP", "STATE", ">MEMBERS", ">PARTITIONS", ">PAUSED");
             for (GroupSummary group : listing.groups()) {

@@ -146,10 +146,9 @@ final class QueueCreateCommand extends ClientCommand {
                 : client.queues().create(name, topic, fromStart, settings);
         print("created queue " + queue.name() + " on topic " + queue.topic());
         if (before > 0) {
-            terminal.err()
-                    .println("millrace: the queue receives only new records; " + Figures.count(before, "record")
-                            + " already in the topic " + (before == 1 ? "is" : "are")
-                            + " skipped (use --from-start to include existing records)");
+            printError("millrace: the queue receives only new records; " + Figures.count(before, "record")
+                    + " already in the topic " + (before == 1 ? "is" : "are")
+                    + " skipped (use --from-start to include existing records)");
         }
         return ExitCode.OK;
     }

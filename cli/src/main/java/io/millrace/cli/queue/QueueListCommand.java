@@ -19,7 +19,7 @@ final class QueueListCommand extends ListingCommand {
         if (isForScripts()) {
             printValue(queues);
         } else if (queues.isEmpty()) {
-            terminal.err().println("No queues found. Create one with 'millrace queue create NAME --topic TOPIC'.");
+            printError("No queues found. Create one with 'millrace queue create NAME --topic TOPIC'.");
         } else {
             Table table = new Table("QUEUE", "TOPIC", "STATE", ">LEASE", ">MAX FAILURES");
             for (QueueSummary queue : queues) {

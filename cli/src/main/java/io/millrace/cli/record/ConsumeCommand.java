@@ -242,9 +242,8 @@ public final class ConsumeCommand extends ClientCommand {
 
     private void warnOfLoss(TopicPartition partition, ClaimedPosition claimed) {
         if (claimed.lostRecords() > 0) {
-            terminal.err()
-                    .println("millrace: retention deleted offsets " + claimed.lostFrom() + " to "
-                            + (claimed.lostTo() - 1) + " of " + partition + " before group " + group + " read them");
+            printError("millrace: retention deleted offsets " + claimed.lostFrom() + " to " + (claimed.lostTo() - 1)
+                    + " of " + partition + " before group " + group + " read them");
         }
     }
 }

@@ -115,10 +115,9 @@ public final class TailCommand extends ClientCommand {
                     new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, true, Map.of()),
                     Map.of());
             if (terminal.errIsTerminal()) {
-                terminal.err()
-                        .println(terminal.errStyle()
-                                .faint("following " + Figures.count(partitions.size(), "partition")
-                                        + "; press Ctrl-C to stop"));
+                printError(terminal.errStyle()
+                        .faint("following " + Figures.count(partitions.size(), "partition")
+                                + "; press Ctrl-C to stop"));
             }
             var unused = Interruption.during(() -> run.runAndTell(String.join(", ", topics), null), () -> {
                 run.stop();

@@ -80,7 +80,7 @@ public final class WorkCommand extends ClientCommand {
         QueueWorker worker = client.work(queue).concurrency(concurrency).handle(run);
         QueueRest rest = new QueueRest(() -> client.queues().explain(queue), settings.maxRetryDelay());
         if (terminal.errIsTerminal()) {
-            terminal.err().println(terminal.errStyle().faint("processing queue " + queue + "; press Ctrl-C to stop"));
+            printError(terminal.errStyle().faint("processing queue " + queue + "; press Ctrl-C to stop"));
         }
         return Interruption.during(
                 () -> {
@@ -95,13 +95,12 @@ public final class WorkCommand extends ClientCommand {
                             isSilent = false;
                             String pause = run.hasNone() ? rest.pause() : "";
                             if (!pause.isEmpty()) {
-                                terminal.err()
-                                        .println("millrace: waiting for messages in queue " + queue + ". " + pause);
+                                printError("millrace: waiting for messages in queue " + queue + ". " + pause);
                             }
                         }
                     }
                     worker.close();
-                    terminal.err().println(run.summary());
+                    printError(run.summary());
                     run.check();
                     return ExitCode.OK;
                 },

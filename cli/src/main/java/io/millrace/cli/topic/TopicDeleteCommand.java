@@ -48,7 +48,7 @@ final class TopicDeleteCommand extends ClientCommand {
             terminal.err().flush();
             String answer = new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
             if (answer == null || !answer.trim().equals(name)) {
-                terminal.err().println("Nothing was deleted.");
+                printError("Nothing was deleted.");
                 return ExitCode.FAILURE;
             }
         }

@@ -22,7 +22,7 @@ final class TopicListCommand extends ListingCommand {
             return ExitCode.OK;
         }
         if (topics.isEmpty()) {
-            terminal.err().println("No topics found. Create one with 'millrace topic create NAME'.");
+            printError("No topics found. Create one with 'millrace topic create NAME'.");
             return ExitCode.OK;
         }
         Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICATION", "PLACEMENT", "SETTINGS");

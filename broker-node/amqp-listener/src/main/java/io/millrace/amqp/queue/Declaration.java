@@ -147,7 +147,7 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
     }
 
     private static AmqpException invalid(String name, String why) {
-        return new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid arg '" + name + "': " + why);
+        return AmqpException.preconditionFailed("invalid arg '" + name + "': " + why);
     }
 
     // ---- stored form

@@ -1,7 +1,6 @@
 package io.millrace.amqp.queue;
 
 import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +40,6 @@ public record Inequivalence(String resource) {
     }
 
     private AmqpException differs(String name, String difference) {
-        return new AmqpException(
-                ReplyCode.PRECONDITION_FAILED, "inequivalent arg '" + name + "' for " + resource + ": " + difference);
+        return AmqpException.preconditionFailed("inequivalent arg '" + name + "' for " + resource + ": " + difference);
     }
 }

@@ -25,7 +25,7 @@ public final class Replies {
         return switch (fault.code()) {
             case UNKNOWN_QUEUE, UNKNOWN_TOPIC -> noQueue(queue);
             case INVALID_QUEUE_NAME, INVALID_CONFIG, INVALID_REQUEST ->
-                new AmqpException(ReplyCode.PRECONDITION_FAILED, fault.message());
+                AmqpException.preconditionFailed(fault.message());
             case UNKNOWN_NAMESPACE ->
                 new AmqpException(ReplyCode.CONNECTION_FORCED, "vhost '" + queue.namespace() + "' is deleted");
             case UNSUPPORTED_VERSION -> new AmqpException(ReplyCode.NOT_IMPLEMENTED, fault.message());

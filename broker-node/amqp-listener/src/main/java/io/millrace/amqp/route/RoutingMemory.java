@@ -1,7 +1,6 @@
 package io.millrace.amqp.route;
 
 import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
@@ -56,8 +55,7 @@ public final class RoutingMemory {
                 .mapToLong(RoutingMemory::of)
                 .sum();
         if (moreBytes > 0 && bytes + moreBytes > MAX_BYTES) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
+            throw AmqpException.preconditionFailed(
                     "the keys and arguments of all exchanges and bindings would use more than " + (MAX_BYTES >> 20)
                             + " MiB of memory; delete unused bindings, or use shorter keys and arguments");
         }

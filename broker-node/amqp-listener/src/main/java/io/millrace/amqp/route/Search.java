@@ -1,7 +1,6 @@
 package io.millrace.amqp.route;
 
 import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.ReplyCode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,10 +41,8 @@ final class Search {
     void spend(int more) {
         steps += more;
         if (steps > MAX_STEPS) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "routing the message requires more than " + MAX_STEPS
-                            + " steps; use fewer keys in CC and BCC, or fewer wildcards in bindings");
+            throw AmqpException.preconditionFailed("routing the message requires more than " + MAX_STEPS
+                    + " steps; use fewer keys in CC and BCC, or fewer wildcards in bindings");
         }
     }
 }

@@ -105,7 +105,7 @@ final class Publishes {
 
     void select() {
         if (uncommitted != null) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "cannot switch from tx to confirm mode");
+            throw AmqpException.preconditionFailed("cannot switch from tx to confirm mode");
         }
         if (confirms == null) {
             confirms = new ConfirmSender(connection, channel);
@@ -114,7 +114,7 @@ final class Publishes {
 
     void selectTransactions() {
         if (confirms != null) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "cannot switch from confirm to tx mode");
+            throw AmqpException.preconditionFailed("cannot switch from confirm to tx mode");
         }
         if (uncommitted == null) {
             uncommitted = new ArrayList<>();
@@ -187,12 +187,11 @@ final class Publishes {
     private Properties check(Properties read) {
         String expiration = read.expiration();
         if (expiration != null && !expiration.matches("[0-9]{1,18}")) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid expiration '" + expiration + "'");
+            throw AmqpException.preconditionFailed("invalid expiration '" + expiration + "'");
         }
         String claimed = read.userId();
         if (claimed != null && !claimed.equals(connection.user())) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
+            throw AmqpException.preconditionFailed(
                     "user_id property set to '" + claimed + "' but authenticated user was '" + connection.user() + "'");
         }
         return read;
@@ -202,8 +201,7 @@ final class Publishes {
         List<Routed> transaction = uncommitted;
         if (transaction != null) {
             if (!connection.quotas().transactions().tryAdd(route.bytes())) {
-                throw new AmqpException(
-                        ReplyCode.PRECONDITION_FAILED,
+                throw AmqpException.preconditionFailed(
                         "the messages of all open transactions exceed a quarter of limits.bytes-in-flight; commit more often");
             }
             transaction.add(take(route, null));
@@ -261,8 +259,7 @@ final class Publishes {
             connection.failed(
                     channel,
                     PUBLISH,
-                    new AmqpException(
-                            ReplyCode.PRECONDITION_FAILED,
+                    AmqpException.preconditionFailed(
                             "a mandatory message is unroutable, and the broker does not have enough memory to return it"));
         }
     }
@@ -332,8 +329,7 @@ final class Publishes {
                 if (fault == null) {
                     one.complete(null);
                 } else {
-                    one.completeExceptionally(
-                            new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"));
+                    one.completeExceptionally(AmqpException.preconditionFailed("partial tx completion"));
                 }
             });
         }

@@ -11,7 +11,6 @@ import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.AmqpFrameWriter;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.QueueReason;
@@ -84,8 +83,7 @@ final class SingleGets implements QueueWorker.Client {
         }
         AmqpQueue queue = connection.services().queues().get(connection.caller().qualify(name), connection.id());
         if (!get.noAck() && !connection.quotas().unacked().hasRoom()) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
+            throw AmqpException.preconditionFailed(
                     "not enough memory for more unacked messages on this connection; acknowledge messages first");
         }
         AmqpConsumer reader = readers.computeIfAbsent(name, any -> {

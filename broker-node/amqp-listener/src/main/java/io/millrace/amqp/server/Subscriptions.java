@@ -167,7 +167,7 @@ final class Subscriptions implements QueueWorker.Client {
             throw AmqpException.unsupported("reading a stream (" + STREAM_OFFSET + ")", "omit the argument");
         }
         if (!(arguments.getOrDefault(PRIORITY, 0) instanceof Number priority)) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "invalid arg '" + PRIORITY + "': must be a number");
+            throw AmqpException.preconditionFailed("invalid arg '" + PRIORITY + "': must be a number");
         }
         if (priority.doubleValue() != 0) {
             throw AmqpException.unsupported("consumer priority (" + PRIORITY + ")", "omit the argument, or pass 0");

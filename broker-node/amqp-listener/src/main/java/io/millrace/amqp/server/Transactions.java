@@ -3,7 +3,6 @@ package io.millrace.amqp.server;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.ClientMethod;
-import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -48,7 +47,7 @@ record Transactions(
 
     private void check() {
         if (!publishes.isTransactional()) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "channel is not transactional");
+            throw AmqpException.preconditionFailed("channel is not transactional");
         }
     }
 }

@@ -48,8 +48,7 @@ public final class ContentAssembly {
         }
         if (size < 0 || size > maxBytes) {
             drop();
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
+            throw AmqpException.preconditionFailed(
                     "message size " + Long.toUnsignedString(size) + " is larger than configured max size " + maxBytes);
         }
         properties = propertyBytes;

@@ -1,7 +1,6 @@
 package io.millrace.amqp.state;
 
 import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +25,7 @@ public final class RoutingKeys {
         for (String name : List.of(CC, BCC)) {
             Object more = headers.getOrDefault(name, List.of());
             if (!(more instanceof List<?> all) || !all.stream().allMatch(String.class::isInstance)) {
-                throw new AmqpException(
-                        ReplyCode.PRECONDITION_FAILED,
+                throw AmqpException.preconditionFailed(
                         "invalid message: the header " + name + " must be an array of strings");
             }
             all.forEach(key -> keys.add(String.valueOf(key)));

@@ -1,7 +1,6 @@
 package io.millrace.amqp.state;
 
 import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.ReplyCode;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -73,7 +72,7 @@ public final class UnackedTags<T> {
     }
 
     private static AmqpException unknown(long tag) {
-        return new AmqpException(ReplyCode.PRECONDITION_FAILED, "unknown delivery tag " + Long.toUnsignedString(tag));
+        return AmqpException.preconditionFailed("unknown delivery tag " + Long.toUnsignedString(tag));
     }
 
     /** Adds messages again that were taken. */

@@ -184,8 +184,7 @@ public final class AmqpExchanges {
                     ReplyCode.ACCESS_REFUSED, "exchange name '" + name + "' contains reserved prefix 'amq.*'");
         }
         if (!(wanted.arguments().getOrDefault(ALTERNATE, "") instanceof String)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED, "invalid type for arg '" + ALTERNATE + "' in " + named(name));
+            throw AmqpException.preconditionFailed("invalid type for arg '" + ALTERNATE + "' in " + named(name));
         }
         beforeCreation.run();
         return change(name, () -> {
@@ -225,7 +224,7 @@ public final class AmqpExchanges {
         return change(name, () -> {
             ExchangeEntry known = stored().get(name);
             if (known != null && method.ifUnused() && !known.bindings().isEmpty()) {
-                throw new AmqpException(ReplyCode.PRECONDITION_FAILED, named(name) + " in use");
+                throw AmqpException.preconditionFailed(named(name) + " in use");
             }
             if (known != null) {
                 core.metadata().namespaces().removeExchange(namespace, name, method.ifUnused());
@@ -256,7 +255,7 @@ public final class AmqpExchanges {
         String problem =
                 Objects.requireNonNull(ExchangeMatcher.Type.of(source.type())).problem(method.arguments());
         if (problem != null) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, problem);
+            throw AmqpException.preconditionFailed(problem);
         }
     }
 

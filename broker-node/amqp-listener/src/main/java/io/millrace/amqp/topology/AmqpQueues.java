@@ -206,11 +206,10 @@ public final class AmqpQueues {
     private long deletable(AmqpQueue queue, boolean ifUnused, boolean ifEmpty) {
         Figures figures = figures(queue);
         if (ifUnused && figures.consumers() > 0) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, Vhosts.queue(queue.qualifiedName()) + " in use");
+            throw AmqpException.preconditionFailed(Vhosts.queue(queue.qualifiedName()) + " in use");
         }
         if (ifEmpty && figures.messages() > 0) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED, Vhosts.queue(queue.qualifiedName()) + " is not empty");
+            throw AmqpException.preconditionFailed(Vhosts.queue(queue.qualifiedName()) + " is not empty");
         }
         return figures.messages();
     }

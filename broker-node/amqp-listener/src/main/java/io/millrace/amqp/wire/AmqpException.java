@@ -18,6 +18,11 @@ public final class AmqpException extends RuntimeException {
         this.closesConnection = closesConnection;
     }
 
+    /** Returns the error for a request that conflicts with a limit or with the present state. It closes the channel. */
+    public static AmqpException preconditionFailed(String sentence) {
+        return new AmqpException(ReplyCode.PRECONDITION_FAILED, sentence);
+    }
+
     /** Returns the error for a feature of RabbitMQ that Millrace lacks. The client's other channels stay open. */
     public static AmqpException unsupported(String feature, String workaround) {
         return new AmqpException(ReplyCode.NOT_IMPLEMENTED, feature + " is not supported; " + workaround, false);
