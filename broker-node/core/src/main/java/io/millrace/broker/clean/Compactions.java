@@ -58,7 +58,13 @@ public final class Compactions implements AutoCloseable {
     // Used only by the thread: partitions that wait because of damage, and until when.
     private final Map<PartitionId, Long> waiting = new HashMap<>();
 
-    private Compactions(
+    /**
+     * @param isCurrent whether the image is the newest: no records are removed by settings that may have changed
+     * @param shards by id; null: not open here
+     * @param time of the rounds
+     * @param nanos the monotonic clock
+     */
+    public Compactions(
             Supplier<ClusterImage> image,
             BooleanSupplier isCurrent,
             IntFunction<@Nullable Shard> shards,
@@ -74,26 +80,11 @@ public final class Compactions implements AutoCloseable {
         this.thread = time.timers(1, threads);
     }
 
-    /**
-     * Starts compaction.
-     *
-     * @param isCurrent whether the image is the newest: no records are removed by settings that may have changed
-     * @param shards by id; null: not open here
-     * @param time of the rounds
-     * @param nanos the monotonic clock
-     */
-    public static Compactions start(
-            Supplier<ClusterImage> image,
-            BooleanSupplier isCurrent,
-            IntFunction<@Nullable Shard> shards,
-            long bytesPerSecond,
-            Time time,
-            LongSupplier nanos,
-            ThreadFactory threads) {
-        Compactions started = new Compactions(image, isCurrent, shards, bytesPerSecond, time, nanos, threads);
-        var unused = started.thread.scheduleWithFixedDelay(
-                started::run, EVERY.toMillis(), EVERY.toMillis(), TimeUnit.MILLISECONDS);
-        return started;
+    /** Starts compaction. */
+    public Compactions start() {
+        var unused =
+                thread.scheduleWithFixedDelay(this::run, EVERY.toMillis(), EVERY.toMillis(), TimeUnit.MILLISECONDS);
+        return this;
     }
 
     private void run() {

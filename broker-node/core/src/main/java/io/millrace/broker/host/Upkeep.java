@@ -105,7 +105,13 @@ public final class Upkeep implements AutoCloseable {
         static final long DELETE_RATE = 1L << 30;
     }
 
-    private Upkeep(
+    /**
+     * @param isCurrent whether this broker has the newest metadata: no records are deleted by limits that may have
+     * changed
+     * @param time by which producers and records expire
+     * @param nanos the monotonic clock
+     */
+    public Upkeep(
             OpenShards shards,
             Settings settings,
             BooleanSupplier isCurrent,
@@ -123,35 +129,21 @@ public final class Upkeep implements AutoCloseable {
         this.ageing = time.timers(3, threads);
     }
 
-    /**
-     * Starts the maintenance.
-     *
-     * @param isCurrent whether this broker has the newest metadata: no records are deleted by limits that may have
-     * changed
-     * @param time by which producers and records expire
-     * @param nanos the monotonic clock
-     */
-    public static Upkeep start(
-            OpenShards shards,
-            Settings settings,
-            BooleanSupplier isCurrent,
-            Time time,
-            LongSupplier nanos,
-            ThreadFactory threads) {
-        Upkeep upkeep = new Upkeep(shards, settings, isCurrent, time, nanos, threads);
-        upkeep.every(WATCH_EVERY, upkeep::watch);
-        upkeep.every(CHECKPOINT_EVERY, upkeep::checkpoint);
-        upkeep.every(REWRITE_EVERY, upkeep::rewrite);
-        upkeep.every(WATCH_EVERY, upkeep::erase);
-        upkeep.every(WATCH_EVERY, upkeep::expireCheckpoints);
-        upkeep.every(WATCH_EVERY, upkeep::closeFailed);
-        var unused = upkeep.ageing.scheduleWithFixedDelay(
-                upkeep::expire, EXPIRE_FIRST.toMillis(), EXPIRE_EVERY.toMillis(), TimeUnit.MILLISECONDS);
-        unused = upkeep.ageing.scheduleWithFixedDelay(
-                upkeep::retain, RETAIN_EVERY.toMillis(), RETAIN_EVERY.toMillis(), TimeUnit.MILLISECONDS);
-        unused = upkeep.ageing.scheduleWithFixedDelay(
-                upkeep::sweep, SWEEP_EVERY.toMillis(), SWEEP_EVERY.toMillis(), TimeUnit.MILLISECONDS);
-        return upkeep;
+    /** Starts the maintenance. */
+    public Upkeep start() {
+        every(WATCH_EVERY, this::watch);
+        every(CHECKPOINT_EVERY, this::checkpoint);
+        every(REWRITE_EVERY, this::rewrite);
+        every(WATCH_EVERY, this::erase);
+        every(WATCH_EVERY, this::expireCheckpoints);
+        every(WATCH_EVERY, this::closeFailed);
+        var unused = ageing.scheduleWithFixedDelay(
+                this::expire, EXPIRE_FIRST.toMillis(), EXPIRE_EVERY.toMillis(), TimeUnit.MILLISECONDS);
+        unused = ageing.scheduleWithFixedDelay(
+                this::retain, RETAIN_EVERY.toMillis(), RETAIN_EVERY.toMillis(), TimeUnit.MILLISECONDS);
+        unused = ageing.scheduleWithFixedDelay(
+                this::sweep, SWEEP_EVERY.toMillis(), SWEEP_EVERY.toMillis(), TimeUnit.MILLISECONDS);
+        return this;
     }
 
     private void every(Duration pause, Runnable task) {

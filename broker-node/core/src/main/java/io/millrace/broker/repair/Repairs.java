@@ -63,20 +63,19 @@ public final class Repairs implements AutoCloseable {
     /** @param isCertain every other replica has answered, and none has the extent */
     private record Failure(long firstNanos, long lastNanos, boolean isCertain) {}
 
-    private Repairs(Supplier<List<Shard>> shards, OtherReplicas others, LongSupplier nanos, ThreadFactory threads) {
+    /** @param shards that are open now */
+    public Repairs(Supplier<List<Shard>> shards, OtherReplicas others, LongSupplier nanos, ThreadFactory threads) {
         this.shards = shards;
         this.others = others;
         this.nanos = nanos;
         this.thread = threads.newThread(this::run);
     }
 
-    /** @param shards that are open now */
-    public static Repairs start(
-            Supplier<List<Shard>> shards, OtherReplicas others, LongSupplier nanos, ThreadFactory threads) {
-        Repairs repairs = new Repairs(shards, others, nanos, threads);
-        shards.get().forEach(repairs::lookAfter);
-        repairs.thread.start();
-        return repairs;
+    /** Starts the thread. */
+    public Repairs start() {
+        shards.get().forEach(this::lookAfter);
+        thread.start();
+        return this;
     }
 
     private void lookAfter(Shard shard) {

@@ -53,7 +53,8 @@ public final class Scrub implements AutoCloseable {
      */
     public record Settings(long bytesPerSecond, Duration interval) {}
 
-    private Scrub(
+    /** @param shards that are open now */
+    public Scrub(
             Supplier<List<Shard>> shards,
             Settings settings,
             InstantSource wallClock,
@@ -67,18 +68,12 @@ public final class Scrub implements AutoCloseable {
         this.thread = threads.newThread(this::run);
     }
 
-    /** @param shards that are open now */
-    public static Scrub start(
-            Supplier<List<Shard>> shards,
-            Settings settings,
-            InstantSource wallClock,
-            LongSupplier nanos,
-            ThreadFactory threads) {
-        Scrub scrub = new Scrub(shards, settings, wallClock, nanos, threads);
+    /** Starts the thread, unless scrubbing is disabled. */
+    public Scrub start() {
         if (settings.bytesPerSecond() > 0) {
-            scrub.thread.start();
+            thread.start();
         }
-        return scrub;
+        return this;
     }
 
     private void run() {

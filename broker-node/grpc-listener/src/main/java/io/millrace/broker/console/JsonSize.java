@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Counts a request in JSON for {@link ParsedSize}, in linear time. Protobuf's parser builds a tree of the whole text
  * before it checks anything, so this comes first, with the same tokenizer.
  */
-final class JsonSize {
+record JsonSize(JsonReader json, ParsedSize size) {
     /** A value in the parser's tree, with its entry in an object or array. */
     private static final int NODE_BYTES = 96;
 
@@ -26,14 +26,6 @@ final class JsonSize {
     private static final int MAX_NUMBER_CHARS = 100;
 
     private static final Pattern LARGE_EXPONENT = Pattern.compile("[\\p{Nd}.][eE][+-]?\\p{Nd}{4}");
-
-    private final JsonReader json;
-    private final ParsedSize size;
-
-    private JsonSize(JsonReader json, ParsedSize size) {
-        this.json = json;
-        this.size = size;
-    }
 
     /**
      * Counts one request.

@@ -66,7 +66,11 @@ public final class ReplicaCopies implements AutoCloseable {
     private int copying; // broker id, used only by the thread
     private volatile @Nullable CheckpointDownload running;
 
-    private ReplicaCopies(
+    /**
+     * @param rate bytes per second
+     * @param reserveBytes free space that copies leave
+     */
+    public ReplicaCopies(
             OpenShards shards,
             CopySources sources,
             long rate,
@@ -82,22 +86,10 @@ public final class ReplicaCopies implements AutoCloseable {
         this.thread = threads.newThread(this::run);
     }
 
-    /**
-     * Starts the copying thread.
-     *
-     * @param rate bytes per second
-     * @param reserveBytes free space that copies leave
-     */
-    public static ReplicaCopies start(
-            OpenShards shards,
-            CopySources sources,
-            long rate,
-            long reserveBytes,
-            LongSupplier nanos,
-            ThreadFactory threads) {
-        ReplicaCopies copies = new ReplicaCopies(shards, sources, rate, reserveBytes, nanos, threads);
-        copies.thread.start();
-        return copies;
+    /** Starts the copying thread. */
+    public ReplicaCopies start() {
+        thread.start();
+        return this;
     }
 
     /**

@@ -29,22 +29,9 @@ import org.slf4j.LoggerFactory;
  * A checkpoint on another broker. It exists until it is closed, or until it was not used for the duration of its lease.
  * Used by one thread at a time.
  */
-public final class RemoteCheckpoint implements CheckpointSource, AutoCloseable {
+public record RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id, CheckpointManifest manifest)
+        implements CheckpointSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteCheckpoint.class);
-
-    private final int broker;
-    private final int shard;
-    private final Calls calls;
-    private final ByteString id;
-    private final CheckpointManifest manifest;
-
-    private RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id, CheckpointManifest manifest) {
-        this.broker = broker;
-        this.shard = shard;
-        this.calls = calls;
-        this.id = id;
-        this.manifest = manifest;
-    }
 
     static RemoteCheckpoint open(int broker, int shard, Calls calls) throws IOException {
         BeginCheckpointResponse begun = call(
@@ -87,15 +74,6 @@ public final class RemoteCheckpoint implements CheckpointSource, AutoCloseable {
         } catch (FaultException e) {
             throw new IOException("broker " + broker + ": " + e.fault().message(), e);
         }
-    }
-
-    public int broker() {
-        return broker;
-    }
-
-    @Override
-    public CheckpointManifest manifest() {
-        return manifest;
     }
 
     @Override

@@ -75,13 +75,14 @@ final class ClusterMember implements ClusterRole {
         stuck.opened(shards);
         ReplicaCopies copies = parts.add(
                 "copies",
-                ReplicaCopies.start(
-                        shards,
-                        new CopySources(host.brokerId(), membership.leaders(), membership.peers()),
-                        config.copies().rate(),
-                        config.storage().diskReserveBytes(),
-                        host.nanos(),
-                        Threads.numbered("broker-copies")));
+                new ReplicaCopies(
+                                shards,
+                                new CopySources(host.brokerId(), membership.leaders(), membership.peers()),
+                                config.copies().rate(),
+                                config.storage().diskReserveBytes(),
+                                host.nanos(),
+                                Threads.numbered("broker-copies"))
+                        .start());
         BrokerMetrics.copies(host.metrics(), copies, shards);
         stuck.copying(copies);
         directory.begun();

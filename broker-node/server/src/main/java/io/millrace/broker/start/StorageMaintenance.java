@@ -29,24 +29,25 @@ public final class StorageMaintenance {
                 host.config().limits().producerExpiry());
         parts.add(
                 "upkeep",
-                Upkeep.start(shards, upkeep, role::isCurrent, time, nanos, Threads.numbered("broker-upkeep")));
+                new Upkeep(shards, upkeep, role::isCurrent, time, nanos, Threads.numbered("broker-upkeep")).start());
         parts.add(
                 "repairs",
-                Repairs.start(shards::shards, role.otherReplicas(), nanos, Threads.numbered("broker-repairs")));
+                new Repairs(shards::shards, role.otherReplicas(), nanos, Threads.numbered("broker-repairs")).start());
         Scrub.Settings scrubbing = new Scrub.Settings(storage.scrubRate(), storage.scrubInterval());
         Scrub scrub = parts.add(
-                "scrub", Scrub.start(shards::shards, scrubbing, time, nanos, Threads.numbered("broker-scrub")));
+                "scrub", new Scrub(shards::shards, scrubbing, time, nanos, Threads.numbered("broker-scrub")).start());
         BrokerMetrics.scrub(host.metrics(), scrub);
         Compactions compactions = parts.add(
                 "compactions",
-                Compactions.start(
-                        host.view()::image,
-                        role::isCurrent,
-                        shards::shard,
-                        storage.rewriteRate(),
-                        time,
-                        nanos,
-                        Threads.numbered("broker-compactions")));
+                new Compactions(
+                                host.view()::image,
+                                role::isCurrent,
+                                shards::shard,
+                                storage.rewriteRate(),
+                                time,
+                                nanos,
+                                Threads.numbered("broker-compactions"))
+                        .start());
         BrokerMetrics.compactions(host.metrics(), compactions);
     }
 }
