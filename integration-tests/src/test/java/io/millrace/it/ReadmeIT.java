@@ -84,7 +84,7 @@ final class ReadmeIT {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
         builder.environment().putAll(variables);
-        builder.environment().put("XDG_CONFIG_HOME", directory.toString());
+        builder.environment().put("XDG_CONFIG_HOME", directory.resolve("config").toString());
         Process process = builder.start();
         process.getOutputStream().close();
         return process;
