@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A broker with the environment of the container image serves every protocol on the address that the image names. A
  * second loopback address stands in for all addresses, and free ports for the usual ones.
  */
+@FullStage
 final class ImageSettingsIT {
     private static final String ADDRESS = "127.0.0.2";
     private static final Pattern VARIABLE = Pattern.compile("(?m)^(?:ENV)? +(MILLRACE_\\w+)=(\\S+)");

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Consumers that pause, return messages, or end. */
+@FullStage
 final class ConsumerLifeTest extends BrokerFixture {
     private static final int SECONDS = 30;
 
@@ -104,7 +105,6 @@ final class ConsumerLifeTest extends BrokerFixture {
 
     /** The socket stays full for longer than the queue keeps the leases of a session that has ended. */
     @Test
-    @FullStage
     void messagesWithoutAcksThatAreWrittenAfterACancelAreNotDeliveredAgain() throws Exception {
         int count = 1_000;
         channel.queueDeclare("unwritten", true, false, false, null);
@@ -148,7 +148,6 @@ final class ConsumerLifeTest extends BrokerFixture {
     }
 
     @Test
-    @FullStage
     void aQueueExpiresAfterTheLastGetOfAnOpenChannel() throws Exception {
         channel.queueDeclare("held", true, false, false, null);
         publish("held", 2, 4);
@@ -166,7 +165,6 @@ final class ConsumerLifeTest extends BrokerFixture {
 
     /** The socket is full for longer than a lease, while further messages wait to be written to it. */
     @Test
-    @FullStage
     void aBlockedConsumerWithoutAcksGetsEachMessageOnce() throws Exception {
         int count = 4_000;
         channel.queueDeclare("blocked", true, false, false, null);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.client.Access;
+import io.millrace.testing.FullStage;
 import io.millrace.tls.Identity;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's own Java client logs in with a certificate, without SASL. */
+@FullStage
 final class CertificateLoginTest {
     @TempDir
     static Path directory;

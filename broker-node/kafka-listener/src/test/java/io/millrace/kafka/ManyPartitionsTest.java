@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.testing.FullStage;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Topics with 10,000 partitions together. */
 @Timeout(180)
+@FullStage
 class ManyPartitionsTest {
     private static final int TOPICS = 4;
     private static final int PARTITIONS = 2_500;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.Access;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A client of Kafka is in the namespace of its user. Both users here are administrators. */
 @Timeout(120)
+@FullStage
 final class NamespaceTest {
     private static SecuredKafka secured;
 

@@ -11,6 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.WorkRequest;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Workers reach the other brokers through broker 1. */
+@FullStage
 final class ForwardedWorkTest {
     private static final int MAX_CALLS = 4;
     private static final WorkRequest PING = WorkRequest.newBuilder()

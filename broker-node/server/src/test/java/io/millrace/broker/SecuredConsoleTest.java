@@ -3,6 +3,7 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AdminServiceGrpc;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The login of the console's pages. */
+@FullStage
 final class SecuredConsoleTest {
     private static final String PASSWORD = "correct horse battery";
     private static final String LIST_TOPICS = "AdminService/ListTopics";
