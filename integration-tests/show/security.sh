@@ -118,8 +118,8 @@ if wanted 4; then
   remote login --user cat --password-file "$OUT/password" > /dev/null 2>&1
   same "logged in as" "$(remote whoami | head -n 1)" "cat"
   admin user password cat --password-file "$OUT/changed" > /dev/null
-  refuses "the login before the change" "not valid" remote topic list
-  refuses "the old password" "not valid" remote login --user cat --password-file "$OUT/password"
+  refuses "the login before the change" "Authentication failed" remote topic list
+  refuses "the old password" "Authentication failed" remote login --user cat --password-file "$OUT/password"
   remote login --user cat --password-file "$OUT/changed" > /dev/null 2>&1
   verdict $? "the new password"
   remote logout > /dev/null 2>&1
@@ -149,7 +149,7 @@ if wanted 5; then
   revoked=$(millis)
   for _ in $(seq 100); do kill -0 $member 2> /dev/null || break; sleep 0.1; done
   printf '  the member ended %s ms after the revocation: %s\n' $(($(millis) - revoked)) "$(tail -n 1 "$OUT/group.err" | head -c 160)"
-  [ $(($(millis) - begun)) -lt 15000 ] && grep -q "not valid" "$OUT/group.err"
+  [ $(($(millis) - begun)) -lt 15000 ] && grep -q "Authentication failed" "$OUT/group.err"
   verdict $? "a revoked token ends the streams"
 fi
 
@@ -197,9 +197,9 @@ if wanted 9; then
   ./millrace cert user billing --out "$OUT/certs" 2> /dev/null && ./millrace cert user ann --out "$OUT/certs" 2> /dev/null
   certified() { local user="$1"; shift; remote "$@" --cert "$OUT/certs/users/$user/user.pem" --cert-key "$OUT/certs/users/$user/user.key"; }
   same "the certificate of billing" "$(certified billing whoami | head -n 1)" "billing"
-  refuses "a certificate with the name of ann, who has a password" "not valid" certified ann whoami
+  refuses "a certificate with the name of ann, who has a password" "Authentication failed" certified ann whoami
   admin cert revoke --user billing > /dev/null
-  refuses "after millrace cert revoke" "not valid" certified billing whoami
+  refuses "after millrace cert revoke" "Authentication failed" certified billing whoami
 fi
 
 if wanted 10; then

@@ -235,8 +235,8 @@ final class SecuredClientsIT {
                         assertThat(List.of(owners(topic), owners(kafkaGroup))).containsOnly(2));
 
         Map<String, Callable<Boolean>> ends = new LinkedHashMap<>();
-        ends.put("consume", () -> consume.output().contains("not valid"));
-        ends.put("work", () -> work.output().contains("not valid"));
+        ends.put("consume", () -> consume.output().contains("Authentication failed"));
+        ends.put("work", () -> work.output().contains("Authentication failed"));
         ends.put("a group member", () -> isRefused(member));
         ends.put("its partitions", () -> owners(topic) == 1);
         ends.put("kcat", () -> kcat.output().contains("Disconnected"));
