@@ -12,6 +12,7 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Commands against a real broker, in one process with it. */
 @Timeout(30)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class LiveCommandsTest {
     private final FakeTerminal fake = new FakeTerminal();
     private Sandbox millrace;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.client.Header;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Work queues from the command line, with a real broker. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class QueueCommandsTest {
     private FakeTerminal fake = new FakeTerminal();
 

@@ -2,6 +2,7 @@ package io.millrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.testing.FullStage;
 import io.millrace.v1.MessageSettlement;
 import io.millrace.v1.Placement;
 import io.millrace.v1.SettleAs;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 /** A worker against brokers in memory. Broker 1 leads partition 0, the only one. */
 @Timeout(60)
 @SuppressWarnings("try")
+@FullStage
 class QueueWorkerTest {
     private static final int MEGABYTE = 1 << 20;
 

@@ -12,6 +12,7 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The heap is resident from the start: otherwise garbage that awaits a full collection would count as growth. The
  * records are several times the size of the heap, so a broker that kept them would run out of memory.
  */
+@FullStage
 class BoundedMemoryIT {
     private static final Duration LOAD = Duration.ofSeconds(Integer.getInteger("millrace.seconds", 10));
     private static final int STALLED_CONSUMERS = 4;

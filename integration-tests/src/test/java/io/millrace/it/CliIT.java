@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.CliTool.Run;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Every command against a real broker: what goes in comes out, and what is wrong ends with the documented exit code and a sentence that helps. */
+@FullStage
 class CliIT {
     private static final int FAILURE = 1;
     private static final int USAGE = 2;

@@ -20,6 +20,7 @@ import io.millrace.replication.state.queue.QueueChange.Settlement;
 import io.millrace.replication.state.queue.RecordFacts;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.clean.Pace;
+import io.millrace.testing.FullStage;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Of a million records somebody still needs one: the disk shrinks all the same. */
 @Timeout(300)
+@FullStage
 class HeldRecordTest {
     private static final int RECORDS = 1_000_000;
     private static final int IN_BATCH = 1_000;

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
 @SuppressWarnings("try")
+@FullStage
 class QueueOrdersTest {
     @Test
     void aPausedQueueHandsOutNothing(Sandbox millrace, MillraceClient client) {
@@ -52,7 +53,6 @@ class QueueOrdersTest {
     }
 
     @Test
-    @FullStage
     void aRewoundQueueHasAllOfItDoneAgainInOrderWhileWorkersWork(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("jobs", 1);
         String queue = millrace.name("work");

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
 @SuppressWarnings("try")
+@FullStage
 class QueueTest {
     private static MillraceClient second(Sandbox millrace) {
         return millrace.connect(ClientConfig.of(millrace.bootstrap()));
@@ -435,7 +436,6 @@ class QueueTest {
 
     /** The copy at each death and the periodic copy overlap here. */
     @Test
-    @FullStage
     void aDeadMessageIsCopiedOnceWhileNoLeaderChanges(Sandbox millrace, MillraceClient client) {
         int messages = 600;
         String topic = millrace.topic("jobs", 1);

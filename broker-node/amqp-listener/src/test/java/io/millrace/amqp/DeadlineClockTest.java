@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Times to live count elapsed time from the publish, whatever happens to the wall clock and the broker. */
 @Timeout(120)
+@FullStage
 final class DeadlineClockTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

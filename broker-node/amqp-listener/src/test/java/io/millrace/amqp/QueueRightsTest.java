@@ -13,6 +13,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.Queues;
+import io.millrace.testing.FullStage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** No indirect way leads to the messages of a queue or an exchange that a user may not read. */
+@FullStage
 final class QueueRightsTest {
     @TempDir
     static Path directory;

@@ -14,6 +14,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.impl.CredentialsProvider;
 import com.rabbitmq.client.impl.CredentialsRefreshService;
 import io.millrace.client.Access;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** RabbitMQ's own Java client logs in, and rules apply to it. */
+@FullStage
 final class SecuredAmqpTest {
     @TempDir
     static Path directory;

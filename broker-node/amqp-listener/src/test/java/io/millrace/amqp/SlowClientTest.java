@@ -8,6 +8,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that stall or hoard delay only themselves, and their memory is bounded and released. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@FullStage
 final class SlowClientTest {
     /** More than the broker's lanes, and than the buffers of a socket. */
     private static final int LARGE = 12 << 20;

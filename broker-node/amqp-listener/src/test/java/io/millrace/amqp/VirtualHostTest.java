@@ -18,6 +18,7 @@ import io.millrace.client.Namespaces;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueSummary;
 import io.millrace.error.ErrorCode;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Virtual hosts are namespaces: their names, and the rights in them. */
 @Timeout(120)
+@FullStage
 final class VirtualHostTest {
     private static SecuredAmqp secured;
     private static MillraceClient acme;

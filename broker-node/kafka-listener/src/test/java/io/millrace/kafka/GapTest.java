@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.RecordPlace;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The last records of a partition are gone, but not their offsets. */
 @Timeout(120)
+@FullStage
 class GapTest {
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's Java consumer and admin client with groups. */
+@FullStage
 class GroupClientTest {
     private static KafkaBroker broker;
     private static Admin admin;
@@ -169,7 +170,6 @@ class GroupClientTest {
     }
 
     @Test
-    @FullStage
     void aCooperativeMemberGivesUpOnlyThePartitionsThatMove() throws Exception {
         topic("sticky", 4, 0);
         Map<String, Object> config = Map.of("partition.assignment.strategy", CooperativeStickyAssignor.class.getName());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients compare the epoch of a position with those of the partition, and replay or skip records if it is wrong. */
+@FullStage
 class LeaderEpochTest {
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 

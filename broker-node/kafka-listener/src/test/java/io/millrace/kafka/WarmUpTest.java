@@ -2,11 +2,13 @@ package io.millrace.kafka;
 
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@FullStage
 class WarmUpTest {
     private static final int ROUNDS = 5;
     private static final int REQUESTS = 11;

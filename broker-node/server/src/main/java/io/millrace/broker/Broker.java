@@ -112,12 +112,12 @@ public final class Broker implements RunningBroker {
 
     @Override
     public int grpcPort() {
-        return listeners.ports().get(0).number();
+        return listeners.grpc().port();
     }
 
     @Override
     public int httpPort() {
-        return listeners.ports().get(1).number();
+        return host.ops().port();
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.ErrorCode;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three brokers as one cluster: any of them takes topics, leaders take records, the others say who leads. */
+@FullStage
 final class ClusterTest {
     @TempDir
     Path directory;

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateQueueRequest;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What alerts, dashboard and runbook name is there: a broker exposes each metric, and the runbook has a section for each alert. */
+@FullStage
 class MonitoringTest {
     private static final Path ALERTS = Path.of("../../deploy/monitoring/alerts.yml");
     private static final Path DASHBOARD = Path.of("../../deploy/monitoring/dashboard.json");

@@ -13,6 +13,7 @@ import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.ListTopicsRequest;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A new broker that other machines reach is secured without a setting. An existing one stays what it is. */
+@FullStage
 final class SecuredStartTest {
     private static final String EVERYWHERE = "listen.host=0.0.0.0";
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.ManualTime;
 import io.millrace.time.Time;
 import io.millrace.v1.CreateQueueRequest;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bound workers, leases ahead, receipts and shares over gRPC. The broker's time advances only when a test says so. */
+@FullStage
 final class WorkerOptionsTest {
     private static final Duration LEASE = Duration.ofSeconds(9);
 

@@ -17,6 +17,7 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
+@FullStage
 class RewriterTest {
     private static final int KEPT = 0;
     private static final int DROPPED = 1;
@@ -255,7 +256,6 @@ class RewriterTest {
     }
 
     @Test
-    @FullStage
     void aCrashAtEveryStepOfARegroupingLosesNothing() {
         crashAtEveryStep("regrouping", () -> scattered(26), live -> live * 10 / 6 + 4 * SEGMENT_BYTES);
     }
@@ -365,7 +365,6 @@ class RewriterTest {
 
     /** Ten partitions in each entry, so that groups of files are under way when something ends them. */
     @Seeds(15)
-    @FullStage
     void equalsTheModelWhileScatteredFilesAreRegrouped(long seed) {
         SplittableRandom chance = RewriteRig.random(seed);
         RewriteRig rig = new RewriteRig();

@@ -10,6 +10,7 @@ import io.millrace.storage.PartitionIndex.Transaction;
 import io.millrace.storage.PartitionIndex.View;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,6 +38,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /** Damaged, foreign and newer files, failing disks. */
+@FullStage
 class IndexDamageTest {
     private static final int APPLIES = 300;
 

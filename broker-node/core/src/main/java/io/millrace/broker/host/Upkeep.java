@@ -295,10 +295,7 @@ public final class Upkeep implements AutoCloseable {
                 sweepTrouble.remove(shard.id());
             } catch (RuntimeException e) {
                 if (isNew(sweepTrouble, shard, e)) {
-                    LOG.warn(
-                            "Failed to delete expired records between retained records in shard {}; will retry",
-                            shard.id(),
-                            e);
+                    LOG.warn("Failed to delete expired records in shard {}; will retry", shard.id(), e);
                 }
             }
         }

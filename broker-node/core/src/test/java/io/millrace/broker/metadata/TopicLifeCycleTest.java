@@ -58,6 +58,7 @@ import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.ShardLogs;
+import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -86,6 +87,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Creations and deletions that a crash cuts at every step: the reconciler finishes them after the next start. */
+@FullStage
 final class TopicLifeCycleTest {
     private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final QueueEntry QUEUE =

@@ -462,7 +462,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             case BROKER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
                 throw Faults.invalid(
                         "broker/" + broker,
-                        "This broker does not support broker change type " + request.getChangeValue() + ".");
+                        "Unknown value " + request.getChangeValue() + " in the field change. Upgrade this broker.");
         };
     }
 
