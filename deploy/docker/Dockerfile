@@ -28,7 +28,9 @@ USER 7070:7070
 # MILLRACE_LISTEN_ADVERTISED_HOST to a host name that they can resolve.
 # Port 9092 is the Kafka listener and 5672 the AMQP listener. Set a port to -1 to disable its listener.
 # LANG also applies to commands that you run with `docker exec`.
+# The service profile enables the optimizing compiler, even with few CPUs. The Compose file and the chart inherit it.
 ENV LANG=C.UTF-8 \
+    MILLRACE_JVM_PROFILE=service \
     MILLRACE_DATA_DIRECTORY=/var/lib/millrace \
     MILLRACE_LISTEN_HOST=0.0.0.0 \
     MILLRACE_LISTEN_ADVERTISED_HOST=localhost \

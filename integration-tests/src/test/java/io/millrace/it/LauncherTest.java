@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -30,11 +31,11 @@ class LauncherTest {
         Files.copy(LAUNCHER, home.resolve("millrace"));
         script("runtime/bin/java", """
             case "$*" in
-                *-XshowSettings:system*) echo "    Effective CPU Count: 2" >&2 ;;
-                *) printf '%s\\n' "$@" "charmap=$(locale charmap)" "messages=$(locale | sed -n 's/"//g; s/^LC_MESSAGES=//p')" ;;
+                *-XshowSettings:system*) echo "    Effective CPU Count: ${CPUS:-2}" >&2 ;;
+                *) printf '%s\\n' "$@" "charmap=$(locale charmap)" "messages=$(locale | sed -n 's/"//g; s/^LC_MESSAGES=//p')" "profile=${MILLRACE_JVM_PROFILE:-}" ;;
             esac
             """);
-        script("bin/getconf", "echo 64\n");
+        script("bin/getconf", "echo \"${MACHINE_CPUS:-64}\"\n");
         Files.createDirectory(home.resolve("lib"));
         // Says that this Java cannot prepare faster starts.
         Files.createFile(home.resolve("lib/broker.jsa"));
@@ -88,9 +89,46 @@ class LauncherTest {
                         + "', which is not a valid heap size. Use a value such as 512m or 4g.");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "2, 2, '', true",
+        "4, 2, '', true",
+        "64, 2, '', true",
+        "3, 3, '', false",
+        "64, 64, '', false",
+        "2, 2, service, false",
+        "64, 64, trial, true"
+    })
+    void limitsOnlyTrialsToC1(String machineCpus, String containerCpus, String profile, boolean isLimited)
+            throws Exception {
+        List<String> options = launch(
+                Map.of("MACHINE_CPUS", machineCpus, "CPUS", containerCpus, "MILLRACE_JVM_PROFILE", profile), "broker");
+        assertThat(options).contains("io.millrace.broker.Main");
+        assertThat(options.contains("-XX:TieredStopAtLevel=1")).isEqualTo(isLimited);
+    }
+
+    /** Brokers of earlier releases would also reject the variable, so it must not reach the JVM. */
     @Test
-    void countsTheProcessorsThatAContainerMayUse() throws Exception {
-        assertThat(launch(Map.of(), "broker")).contains("-XX:TieredStopAtLevel=1");
+    void profilesDifferOnlyInTheCompiler() throws Exception {
+        List<String> trial = new ArrayList<>(launch(Map.of("MILLRACE_JVM_PROFILE", "trial"), "broker"));
+        trial.remove("-XX:TieredStopAtLevel=1");
+        assertThat(launch(Map.of("MILLRACE_JVM_PROFILE", "service"), "broker"))
+                .isEqualTo(trial)
+                .contains("profile=");
+    }
+
+    @Test
+    void putsTheUsersCompilerOptionLast() throws Exception {
+        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-XX:TieredStopAtLevel=4"), "broker"))
+                .filteredOn(option -> option.startsWith("-XX:TieredStopAtLevel="))
+                .endsWith("-XX:TieredStopAtLevel=4");
+    }
+
+    @Test
+    void rejectsAnUnknownProfile() throws Exception {
+        assertThat(launch(Map.of("MILLRACE_JVM_PROFILE", "production"), "broker"))
+                .containsExactly("millrace: MILLRACE_JVM_PROFILE is 'production', which is not a valid profile. Use"
+                        + " service for a long-running broker, or trial for a short run on few CPUs.");
     }
 
     @Test

@@ -50,12 +50,22 @@ class PackagesTest {
                 "docker/Dockerfile",
                 "docker/compose.yaml",
                 "systemd/environment",
+                "systemd/millrace.service",
                 "chart/templates/statefulset.yaml");
         variables.remove("MILLRACE_PORT"); // of a comment that says why it must not be there
         // Throws where one is unknown.
         new ConfigLoader(2, 1 << 30)
                 .environment(variables.stream().collect(Collectors.toMap(name -> name, name -> "any")));
         assertThat(variables).contains("MILLRACE_CLUSTER_SEEDS", "MILLRACE_HEAP");
+    }
+
+    /** The Compose file and the chart leave it to the image, since an image of an earlier release would reject it. */
+    @Test
+    void theImageSetsTheServiceProfile() throws IOException {
+        Pattern profile = Pattern.compile("^ +MILLRACE_JVM_PROFILE=(\\w+)");
+        assertThat(found(profile, 1, "docker/Dockerfile")).containsExactly("service");
+        assertThat(found(VARIABLE, 0, "docker/compose.yaml", "chart/templates/statefulset.yaml"))
+                .doesNotContain("MILLRACE_JVM_PROFILE");
     }
 
     @Test

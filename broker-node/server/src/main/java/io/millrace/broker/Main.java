@@ -7,6 +7,7 @@ import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.process.ExitCode;
 import io.millrace.broker.process.Halt;
+import io.millrace.broker.process.JvmSummary;
 import io.millrace.broker.process.OutOfMemoryExit;
 import io.millrace.output.ClosedPipeException;
 import io.millrace.output.StandardOutput;
@@ -55,6 +56,7 @@ public final class Main {
     private static Environment environment() {
         bridgeLogging();
         OutOfMemoryExit.install();
+        JvmSummary.log();
         RandomGenerator random = () -> ThreadLocalRandom.current().nextLong();
         return new Environment(
                 Time.system(),

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,11 +37,16 @@ class ServiceFileIT {
                 .redirectOutput(root.resolve("log").toFile());
         builder.environment()
                 .putAll(Map.of("MILLRACE_LISTEN_PORT", "0", "MILLRACE_HTTP_PORT", "0", "MILLRACE_HEAP", "256m"));
+        builder.environment().remove("MILLRACE_JVM_PROFILE");
+        lines("Environment=")
+                .map(pair -> pair.split("=", 2))
+                .forEach(pair -> builder.environment().put(pair[0], pair[1]));
         Process broker = builder.start();
         try {
             await().atMost(Duration.ofMinutes(3))
                     .failFast("the broker ended", () -> !broker.isAlive())
                     .until(() -> Files.exists(root.resolve("ready.json")));
+            assertThat(root.resolve("log")).content().contains("compiler: optimizing (C2)");
             broker.destroy();
             assertThat(broker.waitFor(30, TimeUnit.SECONDS)).isTrue();
             assertThat(line("SuccessExitStatus=").split(" ")).contains(String.valueOf(broker.exitValue()));
@@ -58,11 +64,13 @@ class ServiceFileIT {
     }
 
     private static String line(String key) throws IOException {
+        return lines(key).findFirst().orElseThrow();
+    }
+
+    private static Stream<String> lines(String key) throws IOException {
         return Files.readAllLines(DEPLOY.resolve("systemd/millrace.service")).stream()
                 .filter(line -> line.startsWith(key))
-                .findFirst()
-                .orElseThrow()
-                .substring(key.length());
+                .map(line -> line.substring(key.length()));
     }
 
     private static Path configuration(Path root) throws IOException {

@@ -31,6 +31,7 @@ public final class ConfigLoader {
             "MILLRACE_HOME",
             "MILLRACE_JAVA_OPTS",
             "MILLRACE_HEAP",
+            "MILLRACE_JVM_PROFILE",
             "MILLRACE_NO_BUILD",
             "MILLRACE_BOOTSTRAP",
             "MILLRACE_CA",

@@ -1,0 +1,62 @@
+package io.millrace.broker.process;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs the resources, collector and compiler of this JVM. It asks the JVM itself, because a user's options can override
+ * the launcher's.
+ */
+public final class JvmSummary {
+    private static final Logger LOG = LoggerFactory.getLogger(JvmSummary.class);
+    private static final String UNKNOWN = "unknown";
+
+    private JvmSummary() {}
+
+    public static void log() {
+        Runtime runtime = Runtime.getRuntime();
+        LOG.info(
+                "Java {}, CPUs: {}, maximum heap: {} MiB, collector: {}, compiler: {}",
+                System.getProperty("java.version"),
+                runtime.availableProcessors(),
+                runtime.maxMemory() >> 20,
+                collector(JvmSummary::flag),
+                compiler(JvmSummary::flag));
+    }
+
+    static String collector(UnaryOperator<String> flags) {
+        return Stream.of("G1", "Parallel", "Serial", "Z", "Shenandoah")
+                .filter(name -> flags.apply("Use" + name + "GC").equals("true"))
+                .findFirst()
+                .orElse(UNKNOWN);
+    }
+
+    static String compiler(UnaryOperator<String> flags) {
+        String level = flags.apply("TieredStopAtLevel");
+        if (level.equals("0") || flags.apply("UseCompiler").equals("false")) {
+            return "none (interpreter only)";
+        }
+        return switch (level) {
+            case "1", "2", "3" ->
+                "C1 only, which suits short trials. A long-running broker needs a third less CPU time with the"
+                        + " optimizing compiler: set MILLRACE_JVM_PROFILE=service, and do not set"
+                        + " -XX:TieredStopAtLevel";
+            case "4" -> "optimizing (C2)";
+            default -> UNKNOWN;
+        };
+    }
+
+    /** Returns the value of a HotSpot flag, or an empty string if this JVM does not have the flag. */
+    static String flag(String name) {
+        try {
+            HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+            return jvm == null ? "" : jvm.getVMOption(name).getValue();
+        } catch (IllegalArgumentException e) {
+            return "";
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.millrace.broker.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+
+class JvmSummaryTest {
+    private static UnaryOperator<String> flags(Map<String, String> values) {
+        return name -> values.getOrDefault(name, "");
+    }
+
+    @Test
+    void namesTheCompilerAndHowToLeaveC1() {
+        assertThat(JvmSummary.compiler(flags(Map.of("TieredStopAtLevel", "4")))).isEqualTo("optimizing (C2)");
+        assertThat(JvmSummary.compiler(flags(Map.of("TieredStopAtLevel", "1"))))
+                .startsWith("C1 only")
+                .contains("MILLRACE_JVM_PROFILE=service");
+        assertThat(JvmSummary.compiler(flags(Map.of("TieredStopAtLevel", "4", "UseCompiler", "false"))))
+                .isEqualTo("none (interpreter only)");
+    }
+
+    @Test
+    void namesTheCollector() {
+        assertThat(JvmSummary.collector(flags(Map.of("UseG1GC", "false", "UseParallelGC", "true"))))
+                .isEqualTo("Parallel");
+    }
+
+    @Test
+    void readsTheFlagsOfThisJvm() {
+        assertThat(JvmSummary.collector(JvmSummary::flag)).isNotEqualTo("unknown");
+        assertThat(JvmSummary.compiler(JvmSummary::flag)).isNotEqualTo("unknown");
+    }
+
+    @Test
+    void toleratesAJvmWithoutTheFlags() {
+        UnaryOperator<String> missing = name -> JvmSummary.flag("Missing" + name);
+        assertThat(JvmSummary.collector(missing)).isEqualTo("unknown");
+        assertThat(JvmSummary.compiler(missing)).isEqualTo("unknown");
+    }
+}
