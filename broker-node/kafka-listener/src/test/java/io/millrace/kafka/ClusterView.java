@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -95,7 +96,14 @@ final class ClusterView implements Routes, ClusterHealth {
         Api api = Objects.requireNonNull(new Apis(seen, GroupApis.all(seen, null)).get(request.apiKey()));
         ConnectionLogin login = new ConnectionLogin(core.clientLogins(), null);
         Call call = new Call(
-                (short) version, "test", login, unstored, new AppendOrder(), new SeenGaps(), new ArrayDeque<>());
+                (short) version,
+                "test",
+                login,
+                unstored,
+                new AppendOrder(),
+                new SeenGaps(),
+                ForkJoinPool.commonPool(),
+                new ArrayDeque<>());
         return response.cast(api.handler().answer(request, call).get(30, TimeUnit.SECONDS));
     }
 

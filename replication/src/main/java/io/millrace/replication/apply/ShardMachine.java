@@ -58,6 +58,8 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
     private final ShardListener listener;
     private final Watchers watchers;
     private final PartitionTable table;
+    private final NewestExtents newest = new NewestExtents();
+    private final OwnerEpochs owners = new OwnerEpochs();
     private final EntrySequence appliedEntries = new EntrySequence();
     private final ChecksumSnapshots sums = new ChecksumSnapshots();
     private final LeaseTimes leaseTimes;
@@ -106,6 +108,14 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
         return table;
     }
 
+    public NewestExtents newest() {
+        return newest;
+    }
+
+    public OwnerEpochs owners() {
+        return owners;
+    }
+
     public EntrySequence appliedEntries() {
         return appliedEntries;
     }
@@ -149,7 +159,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
             AppliedMark mark = new AppliedMark(term, raftIndex, logEnd);
             List<Partition> touched;
             transaction.lock();
-            try (PartitionIndex.Transaction rows = index.begin()) {
+            try (PartitionIndex.Transaction rows = begin()) {
                 result = Applier.apply(new EntryContext(term, raftIndex), header, payload, payloads, rows);
                 touched = touched(result, rows);
                 if (header.commands().stream().anyMatch(ShardCommand.OrderErasure.class::isInstance)) {
@@ -177,6 +187,11 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
         listener.applied(header.parts().size(), payload == null ? 0 : payload.length(), nanoTime.getAsLong() - start);
         reportDeaths(header.commands(), result.results());
         return result;
+    }
+
+    /** Begins a transaction. Every write to the index goes through here, so the rows in memory cannot be outdated. */
+    private PartitionIndex.Transaction begin() {
+        return new ObservedTransaction(index.begin(), newest, owners);
     }
 
     private void reportDeaths(List<ShardCommand<?>> commands, List<CommandResult> results) {
@@ -238,7 +253,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
     public void passed(long term, long raftIndex) {
         AppliedMark mark = new AppliedMark(term, raftIndex, applied.logEnd());
         transaction.lock();
-        try (PartitionIndex.Transaction rows = index.begin()) {
+        try (PartitionIndex.Transaction rows = begin()) {
             rows.commit(mark);
         } finally {
             transaction.unlock();
@@ -252,7 +267,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
      */
     public void amend(Consumer<Rows> change) {
         transaction.lock();
-        try (PartitionIndex.Transaction rows = index.begin()) {
+        try (PartitionIndex.Transaction rows = begin()) {
             change.accept(rows);
             rows.commit(index.applied());
         } finally {

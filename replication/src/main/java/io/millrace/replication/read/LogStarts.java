@@ -68,12 +68,13 @@ public final class LogStarts {
     /**
      * A cached log start. It is valid until another record can have expired.
      *
+     * @param handle of the partition; one that is created again has another
      * @param start log start for readers under these limits
      * @param oldestMillis when the first record from {@code start} on was appended
      */
-    private record Known(Retention limits, long start, long oldestMillis) {
-        boolean holds(Retention now, long nowMillis) {
-            return oldestMillis > nowMillis - now.millis() && limits.equals(now);
+    private record Known(int handle, Retention limits, long start, long oldestMillis) {
+        boolean holds(Partition partition, Retention now, long nowMillis) {
+            return handle == partition.handle() && oldestMillis > nowMillis - now.millis() && limits.equals(now);
         }
     }
 
@@ -135,17 +136,26 @@ public final class LogStarts {
         return readable(partition, null);
     }
 
-    /** @param rows a view of the index that contains the partition; null: no view is open */
-    Partition readable(Partition partition, @Nullable Rows rows) {
+    /** As {@link #readable(Partition)}, but null if that would read the index. Does not block. */
+    public @Nullable Partition readableInMemory(Partition partition) {
         Retention kept = limits(partition.id());
         if (kept.millis() == Retention.UNLIMITED || partition.logStart() == partition.logEnd()) {
             return partition;
         }
-        long now = nowMillis() - kept.graceMillis();
         Known last = known.get(partition.id());
-        if (last != null && last.holds(kept, now)) {
-            return partition.beginningAt(last.start());
+        return last != null && last.holds(partition, kept, nowMillis() - kept.graceMillis())
+                ? partition.beginningAt(last.start())
+                : null;
+    }
+
+    /** @param rows a view of the index that contains the partition; null: no view is open */
+    Partition readable(Partition partition, @Nullable Rows rows) {
+        Partition cached = readableInMemory(partition);
+        if (cached != null) {
+            return cached;
         }
+        Retention kept = limits(partition.id());
+        long now = nowMillis() - kept.graceMillis();
         if (rows != null) {
             return look(rows, partition, kept, now);
         }
@@ -183,7 +193,7 @@ public final class LogStarts {
         Partition readable = Expiry.readable(rows, partition, kept, nowMillis);
         ExtentRow first = ExtentRows.locate(rows, partition.handle(), readable.logStart());
         if (first != null) {
-            known.put(partition.id(), new Known(kept, readable.logStart(), first.appendedMillis()));
+            known.put(partition.id(), new Known(partition.handle(), kept, readable.logStart(), first.appendedMillis()));
         }
         return readable;
     }

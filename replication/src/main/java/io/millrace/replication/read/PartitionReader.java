@@ -8,6 +8,7 @@ import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.OffsetAtTime;
 import io.millrace.replication.ReadBatches;
+import io.millrace.replication.apply.NewestExtents;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.extent.DamagedExtent;
 import io.millrace.replication.extent.DamagedExtents;
@@ -23,6 +24,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.ExtentSource;
+import io.millrace.storage.FrameLog;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
 import io.millrace.storage.StorageException;
@@ -36,8 +38,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads partitions: it takes extents from a view of the index and bytes from the shard log, and verifies each batch.
- * Any thread. A read returns the state that was applied when it began.
+ * Reads partitions: it finds the extents, takes their bytes from the shard log, and verifies each batch. The newest
+ * extents are found in memory, the others in a view of the index; the result is the same. Only a read through the index
+ * reports a fault. Any thread. A read returns the state that was applied when it began.
  */
 public final class PartitionReader {
     /** Maximum size of an answer, whatever the caller requests. A single batch may be larger. */
@@ -52,22 +55,79 @@ public final class PartitionReader {
     private static final int MIN_ROOM_BYTES = 16 << 10;
 
     private final PartitionIndex index;
+    private final PartitionTable table;
+    private final NewestExtents newest;
     private final LogStarts starts;
     private final ExtentSource source;
+    private final ExtentSource resident;
     private final DamagedExtents damaged;
     private final ReadCursors cursors = new ReadCursors();
 
-    public PartitionReader(PartitionIndex index, LogStarts starts, ExtentSource source, DamagedExtents damaged) {
+    public PartitionReader(
+            PartitionIndex index,
+            PartitionTable table,
+            NewestExtents newest,
+            LogStarts starts,
+            FrameLog log,
+            DamagedExtents damaged) {
         this.index = index;
+        this.table = table;
+        this.newest = newest;
         this.starts = starts;
-        this.source = source;
+        this.source = log;
+        this.resident = new ResidentBytes(log);
         this.damaged = damaged;
     }
 
     /** @param takesLong whether to return a first batch that is larger than {@code maxBytes} */
     public ReadBatches read(PartitionId id, long offset, int maxBytes, boolean takesLong) {
-        int bytes = Math.min(Math.max(0, maxBytes), MAX_READ_BYTES);
-        return withPartition(id, snapshot -> snapshot.read(offset, bytes, takesLong));
+        Request request = new Request(offset, maxBytes, takesLong);
+        ReadBatches read = readNewest(id, request, source, Long.MAX_VALUE);
+        return read != null ? read : withPartition(id, snapshot -> snapshot.read(request));
+    }
+
+    /**
+     * Reads without the index and without the disk, and does not return a first batch that is larger than
+     * {@code maxBytes}. Does not block.
+     *
+     * @param maxExtentBytes maximum size of the extents that the read may touch
+     * @return null if only {@link #read} can answer
+     */
+    public @Nullable ReadBatches readInMemory(PartitionId id, long offset, int maxBytes, int maxExtentBytes) {
+        return readNewest(id, new Request(offset, maxBytes, false), resident, maxExtentBytes);
+    }
+
+    /** Reads without the index; null if that is not possible. */
+    private @Nullable ReadBatches readNewest(PartitionId id, Request request, ExtentSource bytes, long maxExtentBytes) {
+        Partition stored = table.get(id);
+        Partition partition = stored == null ? null : starts.readableInMemory(stored);
+        if (partition == null || !request.isWithin(partition)) {
+            return null;
+        }
+        List<ExtentRow> run = newest.from(partition, request.offset());
+        if (run == null) {
+            return null;
+        }
+        Selection selection = new Selection(partition, request.maxBytes());
+        for (ExtentRow row : run) {
+            if (!selection.add(row)) {
+                break;
+            }
+        }
+        if (selection.bytes > maxExtentBytes) {
+            return null;
+        }
+        List<EpochStart> epochs = List.of(new EpochStart(partition.leaderEpoch(), partition.firstOffset()));
+        try {
+            return new Batches(partition, selection.extents, epochs, bytes).read(request);
+        } catch (DamageException | ResidentBytes.EvictedException e) {
+            return null;
+        } catch (StorageException e) {
+            if (e.kind() != StorageException.Kind.GONE) {
+                throw e;
+            }
+            return null; // the extents have moved since they were found
+        }
     }
 
     public OffsetAtTime offsetAtTime(PartitionId id, long timestampMillis) {
@@ -102,73 +162,84 @@ public final class PartitionReader {
         }
     }
 
-    /** One partition in one view of the index. */
-    private final class Snapshot {
-        private final Rows rows;
-        private final Partition partition;
-        private final String resource;
-        private final List<EpochStart> epochs;
-
-        Snapshot(Rows rows, Partition partition, String resource) {
-            this.rows = rows;
-            this.partition = partition;
-            this.resource = resource;
-            this.epochs = EpochRow.all(rows, partition.handle());
+    private record Request(long offset, int maxBytes, boolean takesLong) {
+        Request {
+            maxBytes = Math.min(Math.max(0, maxBytes), MAX_READ_BYTES);
         }
 
-        /** Returns the partition for a client that searches for an offset to begin at. */
-        Snapshot offered() {
-            return new Snapshot(rows, starts.offered(partition, rows), resource);
+        boolean isWithin(Partition partition) {
+            return offset >= partition.logStart() && offset <= partition.logEnd();
+        }
+    }
+
+    /** Collects enough extents for a read. The first one does not count, since the read may begin near its end. */
+    private static final class Selection {
+        private final List<ExtentRow> extents = new ArrayList<>();
+        private final long logEnd;
+        private final int maxBytes;
+        private long bytes;
+
+        Selection(Partition partition, int maxBytes) {
+            this.logEnd = partition.logEnd();
+            this.maxBytes = maxBytes;
         }
 
-        ReadBatches read(long offset, int maxBytes, boolean takesLong) {
-            if (offset < partition.logStart() || offset > partition.logEnd()) {
-                throw outOfRange(offset).asException();
+        /** Takes the next extent, and returns whether more are needed. */
+        boolean add(ExtentRow row) {
+            if (row.baseOffset() >= logEnd) {
+                return false;
             }
-            List<ExtentRow> extents = extents(offset, maxBytes);
+            extents.add(row);
+            bytes += row.length();
+            return bytes - extents.get(0).length() < maxBytes;
+        }
+    }
+
+    /** The batches in the selected extents of a partition. */
+    private final class Batches {
+        private final Partition partition;
+        private final List<ExtentRow> extents;
+        private final List<EpochStart> epochs;
+        private final ExtentSource origin;
+
+        Batches(Partition partition, List<ExtentRow> extents, List<EpochStart> epochs, ExtentSource origin) {
+            this.partition = partition;
+            this.extents = extents;
+            this.epochs = epochs;
+            this.origin = origin;
+        }
+
+        ReadBatches read(Request request) throws DamageException {
             if (extents.isEmpty()) {
                 return new ReadBatches(ByteBuffer.allocate(0), partition.logEnd(), PartitionTable.status(partition));
             }
-            JoinedReads bytes = new JoinedReads(source, extents);
+            long offset = request.offset();
+            int maxBytes = request.maxBytes();
+            JoinedReads bytes = new JoinedReads(origin, extents);
             ExtentReader first = new ExtentReader(bytes.of(0), extents.get(0), epochs);
             try {
-                try {
-                    Place from = place(first, extents.get(0), offset);
-                    int withheld = takesLong ? 0 : sizeIfLonger(extents.get(0), from, maxBytes);
-                    return withheld > 0
-                            ? new ReadBatches(
-                                    ByteBuffer.allocate(0), offset, PartitionTable.status(partition), withheld)
-                            : read(extents, bytes, first, from, offset, maxBytes);
-                } catch (DamageException e) {
-                    if (e.damage().to() > offset) {
-                        throw e;
-                    }
-                    // A damaged header led to the wrong batch: the requested batch is after it.
-                    return read(extents, bytes, first, first.findVerified(offset), offset, maxBytes);
-                }
+                Place from = place(first, extents.get(0), offset);
+                int withheld = request.takesLong() ? 0 : sizeIfLonger(extents.get(0), from, maxBytes);
+                return withheld > 0
+                        ? new ReadBatches(ByteBuffer.allocate(0), offset, PartitionTable.status(partition), withheld)
+                        : read(bytes, first, from, offset, maxBytes);
             } catch (DamageException e) {
-                throw damaged(e.damage()).asException();
+                if (e.damage().to() > offset) {
+                    throw e;
+                }
+                // A damaged header led to the wrong batch: the requested batch is after it.
+                return read(bytes, first, first.findVerified(offset), offset, maxBytes);
             }
         }
 
         /** Returns the size of the batch at a boundary if it exceeds {@code bytes}; else 0. Reads only its header. */
         private int sizeIfLonger(ExtentRow row, Place place, int bytes) throws DamageException {
             int size =
-                    row.length() - place.position() > bytes ? new ExtentReader(source, row, epochs).sizeAt(place) : 0;
+                    row.length() - place.position() > bytes ? new ExtentReader(origin, row, epochs).sizeAt(place) : 0;
             return size > bytes ? size : 0;
         }
 
-        /** Records the damage, and returns it as a fault. */
-        private Fault damaged(ExtentReader.Damage damage) {
-            ExtentRow row = ExtentRows.locate(rows, partition.handle(), damage.from());
-            if (row != null) {
-                damaged.found(DamagedExtent.of(partition.id(), row, damage));
-            }
-            return ExtentReader.fault(damage, resource);
-        }
-
-        private ReadBatches read(
-                List<ExtentRow> extents, JoinedReads bytes, ExtentReader first, Place from, long offset, int maxBytes)
+        private ReadBatches read(JoinedReads bytes, ExtentReader first, Place from, long offset, int maxBytes)
                 throws DamageException {
             long available = -from.position();
             for (ExtentRow row : extents) {
@@ -205,7 +276,7 @@ public final class PartitionReader {
             }
             if (target.position() == 0 && target.capacity() < available) {
                 // The first batch alone is larger than the requested size.
-                return read(extents, bytes, first, from, offset, first.sizeAt(from));
+                return read(bytes, first, from, offset, first.sizeAt(from));
             }
             // The offsets after the last extent contain no record, up to the log end in this view.
             return new ReadBatches(target.flip(), next, PartitionTable.status(partition));
@@ -215,20 +286,47 @@ public final class PartitionReader {
             Place start = cursors.startFor(row, offset);
             return reader.find(start == null ? reader.start() : start, Math.max(offset, row.baseOffset()));
         }
+    }
 
-        /** Returns enough extents for {@code maxBytes}, beginning with the one that contains the offset. */
-        private List<ExtentRow> extents(long offset, int maxBytes) {
-            List<ExtentRow> extents = new ArrayList<>();
-            long[] bytes = new long[1];
-            ExtentRows.scan(rows, partition.handle(), offset, row -> {
-                if (row.baseOffset() >= partition.logEnd()) {
-                    return false;
-                }
-                bytes[0] += extents.isEmpty() ? 0 : row.length();
-                extents.add(row);
-                return bytes[0] < maxBytes;
-            });
-            return extents;
+    /** One partition in one view of the index. */
+    private final class Snapshot {
+        private final Rows rows;
+        private final Partition partition;
+        private final String resource;
+        private final List<EpochStart> epochs;
+
+        Snapshot(Rows rows, Partition partition, String resource) {
+            this.rows = rows;
+            this.partition = partition;
+            this.resource = resource;
+            this.epochs = EpochRow.all(rows, partition.handle());
+        }
+
+        /** Returns the partition for a client that searches for an offset to begin at. */
+        Snapshot offered() {
+            return new Snapshot(rows, starts.offered(partition, rows), resource);
+        }
+
+        ReadBatches read(Request request) {
+            if (!request.isWithin(partition)) {
+                throw outOfRange(request.offset()).asException();
+            }
+            Selection selection = new Selection(partition, request.maxBytes());
+            ExtentRows.scan(rows, partition.handle(), request.offset(), selection::add);
+            try {
+                return new Batches(partition, selection.extents, epochs, source).read(request);
+            } catch (DamageException e) {
+                throw damaged(e.damage()).asException();
+            }
+        }
+
+        /** Records the damage, and returns it as a fault. */
+        private Fault damaged(ExtentReader.Damage damage) {
+            ExtentRow row = ExtentRows.locate(rows, partition.handle(), damage.from());
+            if (row != null) {
+                damaged.found(DamagedExtent.of(partition.id(), row, damage));
+            }
+            return ExtentReader.fault(damage, resource);
         }
 
         OffsetAtTime atTime(long timestamp) {

@@ -60,6 +60,7 @@ import io.millrace.time.Time;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -152,7 +153,7 @@ public final class Shard implements AutoCloseable {
                 (command, payload, timeout) -> propose(command, payload, nanoTime.getAsLong() + timeout.toNanos()));
         this.starts = new LogStarts(index, machine.table(), this::timeMicros, this::date, this::reading);
         this.groups = new GroupReads(this::viewing, this::viewing, starts, this::date);
-        this.reader = new PartitionReader(index, starts, shardLog, stored.known());
+        this.reader = new PartitionReader(index, machine.table(), machine.newest(), starts, shardLog, stored.known());
         this.files = new ShardFiles(id, shardLog, index, machine, cleaner, dead, this::checkAvailable, nanoTime);
     }
 
@@ -460,6 +461,33 @@ public final class Shard implements AutoCloseable {
      */
     public ReadBatches readWithin(PartitionId partition, long offset, int maxBytes) {
         return repairing(partition, () -> reader.read(partition, offset, maxBytes, false));
+    }
+
+    /**
+     * As {@link #readWithin}, but from memory only: it does not block. Null: that is not possible, or the read has a
+     * fault that {@link #readWithin} reports.
+     *
+     * @param maxExtentBytes limits the work: the maximum size of the extents that the read may touch
+     */
+    public @Nullable ReadBatches readInMemory(PartitionId partition, long offset, int maxBytes, int maxExtentBytes) {
+        return reading(() -> Optional.ofNullable(reader.readInMemory(partition, offset, maxBytes, maxExtentBytes)))
+                .orElse(null);
+    }
+
+    /** As {@link #partition}, but also null if that would read the index. Does not block. */
+    public @Nullable PartitionStatus partitionInMemory(PartitionId partition) {
+        checkAvailable();
+        Partition found = machine.table().get(partition);
+        Partition readable = found == null ? null : starts.readableInMemory(found);
+        return readable == null ? null : PartitionTable.status(readable);
+    }
+
+    /**
+     * Returns true if a group has this owner epoch on a partition. False: it has not, or only
+     * {@link GroupReads#position} has the answer. Does not block. Faults: UNKNOWN_PARTITION.
+     */
+    public boolean confirmsOwner(PartitionId partition, UUID group, long ownerEpoch) {
+        return machine.owners().confirms(handle(partition), group, ownerEpoch);
     }
 
     /** Returns the first record with a timestamp ≥ the given one. Faults: UNKNOWN_PARTITION, CORRUPT. */

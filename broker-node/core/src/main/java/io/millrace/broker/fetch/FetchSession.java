@@ -13,14 +13,21 @@ import io.millrace.error.FaultException;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.ReadBatches;
+import io.millrace.replication.apply.PartitionTable;
+import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Position;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,17 +36,26 @@ import org.jspecify.annotations.Nullable;
  * part has an error, or the time is over. <em>Reading</em> reads the records, when the front-end has memory for the
  * answer.
  *
- * <p>Thread safe. Watches call on apply threads, which only pass the work to the executor.
+ * <p>Thread safe; no method blocks. Watches call on apply threads, which only wake the event loop of the connection. A
+ * small query is checked and read there, as far as memory has the answer. Everything else runs on the reader threads.
  */
 public final class FetchSession {
     /** Maximum time for which the search for an unknown group may block a reader's thread. */
     private static final long GROUP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** Maximum number of parts of a query that an event loop checks and reads. */
+    static final int MAX_LOOP_PARTS = 128;
+
+    /** Maximum number of bytes that an event loop reads for a query. */
+    static final int MAX_LOOP_BYTES = 64 << 10;
+
     private final Fetches fetches;
     private final Caller caller;
     private final FetchQuery query;
     private final AtomicBoolean isReadable = new AtomicBoolean();
-    private final AtomicBoolean isChecking = new AtomicBoolean();
+    private final Executor loop;
+    private final Check quickCheck;
+    private final Check fullCheck;
     private final Object lock = new Object();
     private volatile boolean isAbandoned;
 
@@ -55,31 +71,63 @@ public final class FetchSession {
     @GuardedBy("lock")
     private boolean isClosed;
 
-    FetchSession(Fetches fetches, Caller caller, FetchQuery query) {
+    FetchSession(Fetches fetches, Caller caller, FetchQuery query, Executor loop) {
         this.fetches = fetches;
         this.caller = caller;
         this.query = query;
+        this.loop = isSmall() ? loop : fetches.executor;
+        this.quickCheck = new Check(this.loop, this::checkInMemory);
+        this.fullCheck = new Check(fetches.executor, this::checkFully);
+    }
+
+    /** A check whether the wait is over. It is in the queue of its executor at most once. */
+    private final class Check {
+        private final AtomicBoolean isQueued = new AtomicBoolean();
+        private final Executor executor;
+        private final Runnable task;
+
+        Check(Executor executor, Runnable task) {
+            this.executor = executor;
+            this.task = task;
+        }
+
+        void submit() {
+            if (!isReadable.get() && isQueued.compareAndSet(false, true)) {
+                executor.execute(this::run);
+            }
+        }
+
+        private void run() {
+            // Clear the flag first, so that records that arrive during the check cause another one.
+            isQueued.set(false);
+            if (!isReadable.get()) {
+                task.run();
+            }
+        }
+    }
+
+    private boolean isSmall() {
+        return query.parts().size() <= MAX_LOOP_PARTS;
     }
 
     /**
-     * Starts the wait; called once. {@code whenReadable} runs once, on the executor or on this thread, perhaps before
-     * this returns. It does not run if the session was abandoned before. Does not block: if a group may have to be
-     * found at another broker, the wait starts on the executor.
+     * Starts the wait; called once. {@code whenReadable} runs once, on the event loop, a reader thread or this thread,
+     * perhaps before this returns. It does not run if the session was abandoned before.
      */
     public void start(Runnable whenReadable) {
         onReadable = whenReadable;
         fetches.waiting.add(this);
         if (isAbandoned) {
             fetches.waiting.remove(this);
-        } else if (query.parts().stream().anyMatch(part -> part.fence() != null)) {
-            fetches.executor.execute(this::begin);
-        } else {
+        } else if (isSmall()) {
             begin();
+        } else {
+            fetches.executor.execute(this::begin);
         }
     }
 
     private void begin() {
-        if (fetches.isStopping || query.waitNanos() <= 0 || hasEnough()) {
+        if (fetches.isStopping || query.waitNanos() <= 0 || hasEnough((part, place) -> storedStatus(place))) {
             endWait();
             return;
         }
@@ -87,18 +135,18 @@ public final class FetchSession {
         synchronized (lock) {
             if (!isClosed) {
                 timer = fetches.timers.schedule(
-                        () -> fetches.executor.execute(this::endWait), query.waitNanos(), TimeUnit.NANOSECONDS);
+                        () -> loop.execute(this::endWait), query.waitNanos(), TimeUnit.NANOSECONDS);
             }
         }
         // Check again, since no watch reported records that arrived after the first check and before the watch.
-        check();
+        checkInMemory();
     }
 
     private void watchAll() {
         for (FetchQuery.Part part : query.parts()) {
             try {
                 Place place = place(part);
-                PartitionWatch watch = place.shard().watch(place.id(), this::advanced);
+                PartitionWatch watch = place.shard().watch(place.id(), quickCheck::submit);
                 if (!keep(watch)) {
                     watch.close();
                     return;
@@ -120,16 +168,25 @@ public final class FetchSession {
         }
     }
 
-    private void advanced() {
-        if (!isReadable.get() && isChecking.compareAndSet(false, true)) {
-            fetches.executor.execute(this::check);
+    /** Ends the wait if there are enough records. If memory cannot rule out a fault, a reader thread looks for it. */
+    private void checkInMemory() {
+        if (hasEnough((part, place) -> storedStatus(place))) {
+            endWait();
+        } else if (!query.parts().stream().allMatch(this::isValidInMemory)) {
+            fullCheck.submit();
         }
     }
 
-    private void check() {
-        // Clear the flag first, so that records that arrive during the check cause another one.
-        isChecking.set(false);
-        if (!isReadable.get() && hasEnough()) {
+    private boolean isValidInMemory(FetchQuery.Part part) {
+        try {
+            return statusInMemory(part, place(part)) != null;
+        } catch (FaultException e) {
+            return false;
+        }
+    }
+
+    private void checkFully() {
+        if (hasEnough(this::checkedStatus)) {
             endWait();
         }
     }
@@ -166,13 +223,13 @@ public final class FetchSession {
 
     /**
      * Whether enough bytes are available, estimated from the partition's mean record size. It is exact for whether
-     * there are any records.
+     * there are any records. A fault counts as enough.
      */
-    private boolean hasEnough() {
+    private boolean hasEnough(BiFunction<FetchQuery.Part, Place, PartitionStatus> statuses) {
         long bytes = 0;
         for (FetchQuery.Part part : query.parts()) {
             try {
-                PartitionStatus status = checkedStatus(part, place(part));
+                PartitionStatus status = statuses.apply(part, place(part));
                 long records = status.logEnd() - part.offset();
                 if (records > 0) {
                     long perRecord = status.records() == 0 ? 1 : Math.max(1, status.bytes() / status.records());
@@ -186,12 +243,23 @@ public final class FetchSession {
     }
 
     /**
-     * Reads the available records now; blocks for the disk. Reads the parts in order until the limit of bytes is
-     * reached; the later ones get their status only. Returns nothing if the session was abandoned.
+     * Reads the available records: on this thread if they are few and in memory, else on a reader thread. Reads the
+     * parts in order until the limit of bytes is reached; the later ones get their status only. Reads nothing if the
+     * session was abandoned.
      *
      * @param allowedBytes the memory for the records. The first batch may exceed the query's limits, but not this one
+     * @param respond runs on the thread of the read. That is a reader thread if the result has a fault or a gap
      */
-    public FetchResult read(int allowedBytes) {
+    public <T> CompletableFuture<T> read(int allowedBytes, Function<FetchResult, T> respond) {
+        FetchResult result = isSmall() ? readParts(allowedBytes, false) : null;
+        return result != null
+                ? CompletableFuture.completedFuture(result).thenApply(respond)
+                : CompletableFuture.supplyAsync(
+                        () -> respond.apply(Objects.requireNonNull(readParts(allowedBytes, true))), fetches.executor);
+    }
+
+    /** Returns null if it may not block, and memory does not have the whole answer. */
+    private @Nullable FetchResult readParts(int allowedBytes, boolean mayBlock) {
         if (isAbandoned) {
             return new FetchResult(List.of(), 0);
         }
@@ -204,10 +272,22 @@ public final class FetchSession {
             PartitionStatus status = null;
             try {
                 Place place = place(part);
-                status = checkedStatus(part, place);
-                ReadBatches read = bytes < limit
-                        ? place.shard().readWithin(place.id(), part.offset(), Math.min(limit - bytes, part.maxBytes()))
-                        : new ReadBatches(ByteBuffer.allocate(0), part.offset(), status);
+                status = mayBlock ? checkedStatus(part, place) : statusInMemory(part, place);
+                if (status == null) {
+                    return null;
+                }
+                int room = Math.min(limit - bytes, part.maxBytes());
+                ReadBatches read;
+                if (bytes >= limit) {
+                    read = new ReadBatches(ByteBuffer.allocate(0), part.offset(), status);
+                } else if (mayBlock) {
+                    read = place.shard().readWithin(place.id(), part.offset(), room);
+                } else {
+                    read = place.shard().readInMemory(place.id(), part.offset(), room, MAX_LOOP_BYTES - bytes);
+                    if (read == null || read.withheldBytes() > 0) {
+                        return null;
+                    }
+                }
                 if (bytes == 0 && read.withheldBytes() > allowedBytes) {
                     return new FetchResult(List.of(), read.withheldBytes());
                 }
@@ -217,6 +297,9 @@ public final class FetchSession {
                 bytes += read.batches().remaining();
                 answers.add(new FetchAnswer.Records(i, read.status(), trimmed(read.batches()), read.nextOffset()));
             } catch (FaultException e) {
+                if (!mayBlock) {
+                    return null;
+                }
                 answers.add(new FetchAnswer.Failed(i, named(e.fault(), part), status));
             }
         }
@@ -254,13 +337,39 @@ public final class FetchSession {
         return place;
     }
 
+    /** Returns the status without any check, and with records that have expired. Does not block. */
+    private static PartitionStatus storedStatus(Place place) {
+        Partition stored = place.shard().table().get(place.id());
+        if (stored == null) {
+            throw PartitionTable.unknown(place.id()).asException();
+        }
+        return PartitionTable.status(stored);
+    }
+
+    /** As {@link #checkedStatus}, but null unless memory shows that the checks pass. Does not block. */
+    private @Nullable PartitionStatus statusInMemory(FetchQuery.Part part, Place place) {
+        FetchQuery.Fence fence = part.fence();
+        if (fence != null) {
+            UUID group = fetches.groups.cachedId(caller.qualify(fence.group()));
+            if (group == null || !place.shard().confirmsOwner(place.id(), group, fence.ownerEpoch())) {
+                return null;
+            }
+        }
+        PartitionStatus status = place.shard().partitionInMemory(place.id());
+        return status != null && isWithin(part, status) ? status : null;
+    }
+
+    private static boolean isWithin(FetchQuery.Part part, PartitionStatus status) {
+        return part.offset() >= status.logStart() && part.offset() <= status.logEnd();
+    }
+
     private PartitionStatus checkedStatus(FetchQuery.Part part, Place place) {
         PartitionStatus status = place.status();
         FetchQuery.Fence fence = part.fence();
         if (fence != null) {
             checkFence(place, fence);
         }
-        if (part.offset() < status.logStart() || part.offset() > status.logEnd()) {
+        if (!isWithin(part, status)) {
             throw OffsetRange.fault(place, part.offset(), status).asException();
         }
         return status;

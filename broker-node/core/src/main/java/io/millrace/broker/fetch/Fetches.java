@@ -33,7 +33,7 @@ public final class Fetches {
         void read(long bytes, long nanos);
     }
 
-    /** Checks and reads run on {@code executor}; {@code timers} only passes tasks to it. */
+    /** Checks and reads that may block run on {@code executor}; {@code timers} only passes tasks on. */
     public Fetches(
             Partitions partitions,
             Groups groups,
@@ -66,9 +66,13 @@ public final class Fetches {
     /** @param timestampMillis timestamp of the record at the offset, if the search was by time; else -1 */
     public record FoundOffset(long offset, long timestampMillis, int leaderEpoch, PartitionStatus status) {}
 
-    /** Creates a session, which {@link FetchSession#start} starts. */
-    public FetchSession open(Caller caller, FetchQuery query) {
-        return new FetchSession(this, caller, query);
+    /**
+     * Creates a session, which {@link FetchSession#start} starts.
+     *
+     * @param loop the thread of the client's connection, which gets only work that is small and does not block
+     */
+    public FetchSession open(Caller caller, FetchQuery query, Executor loop) {
+        return new FetchSession(this, caller, query, loop);
     }
 
     /** Ends the wait of all sessions, now and in future. */

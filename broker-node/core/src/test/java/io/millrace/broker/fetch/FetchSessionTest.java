@@ -17,6 +17,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.Namespace;
+import io.millrace.error.ErrorCode;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.replication.ShardConfig;
@@ -35,22 +36,27 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a fetch reads of the disk. */
+/** What a fetch reads of the disk, and on which thread. */
 final class FetchSessionTest {
     private static final UUID TOPIC = new UUID(1, 1);
     private static final int PARTITIONS = 100;
@@ -61,79 +67,177 @@ final class FetchSessionTest {
 
     private final AtomicLong bytesRead = new AtomicLong();
     private final ScheduledExecutorService timers = Executors.newSingleThreadScheduledExecutor();
+    private final Queue<Runnable> loop = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> readers = new ConcurrentLinkedQueue<>();
+    private final MemoryPartitionIndex index = new MemoryPartitionIndex();
+    private final ShardLog log;
+    private final Shard shard;
+    private final Fetches fetches;
 
-    @AfterEach
-    void stop() {
-        timers.shutdownNow();
-    }
-
-    @Test
-    void readsNoBatchForWhichTheAnswerHasNoRoom(@TempDir Path directory) {
-        MemoryPartitionIndex index = new MemoryPartitionIndex();
-        try (ShardLog log = counting(ShardLogs.open(
-                        directory.resolve("shard"),
-                        LogConfig.DEFAULT,
-                        DiskFiles.buffered(),
-                        (what, cause) -> {
-                            throw new AssertionError(what, cause);
-                        },
-                        index.applied().logEnd()));
-                Shard shard = new Shard(
-                        1, log, index, ShardConfig.DEFAULT, Time.system(), System::nanoTime, ShardListener.NONE)) {
-            shard.start(LocalReplicatedLog.open(log, shard.machine()));
-            fill(shard);
-            bytesRead.set(0);
-
-            List<FetchAnswer> answers = session(shard).read(Integer.MAX_VALUE).answers();
-
-            assertThat(answers).hasSize(PARTITIONS).allMatch(FetchAnswer.Records.class::isInstance);
-            List<FetchAnswer.Records> records =
-                    answers.stream().map(FetchAnswer.Records.class::cast).toList();
-            assertThat(records.get(0).batches().remaining()).isGreaterThan(VALUE_BYTES);
-            assertThat(records.get(0).nextOffset()).isEqualTo(1);
-            assertThat(records.subList(1, PARTITIONS)).allSatisfy(each -> {
-                assertThat(each.batches().hasRemaining()).isFalse();
-                assertThat(each.nextOffset()).isZero();
-            });
-            assertThat(bytesRead.get()).isLessThan(MAX_BYTES);
-        }
-    }
-
-    private static void fill(Shard shard) {
+    FetchSessionTest(@TempDir Path directory) {
+        log = counting(ShardLogs.open(
+                directory.resolve("shard"),
+                LogConfig.DEFAULT,
+                DiskFiles.buffered(),
+                (what, cause) -> {
+                    throw new AssertionError(what, cause);
+                },
+                index.applied().logEnd()));
+        shard = new Shard(1, log, index, ShardConfig.DEFAULT, Time.system(), System::nanoTime, ShardListener.NONE);
+        shard.start(LocalReplicatedLog.open(log, shard.machine()));
         join(shard.execute(
                 new ShardCommand.CreatePartitions(IntStream.range(0, PARTITIONS)
                         .mapToObj(number -> new ShardCommand.NewPartition(new PartitionId(TOPIC, number), 0, 0))
                         .toList()),
                 deadline()));
-        for (int number = 0; number < PARTITIONS; number++) {
-            BatchBuilder builder = new BatchBuilder(VALUE_BYTES + 100);
-            builder.append(1_000, null, new byte[VALUE_BYTES]);
-            join(shard.append(new PartitionId(TOPIC, number), builder.build(Compression.NONE), deadline()));
+        ClusterImage image = image();
+        Partitions partitions = new Partitions(() -> image, id -> shard, Routes.alone(1, id -> shard.leadership()));
+        ShardCommands commands =
+                new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime);
+        fetches = new Fetches(
+                partitions,
+                new Groups(partitions, commands, new Random(1)),
+                System::nanoTime,
+                readers::add,
+                timers,
+                Fetches.ReadListener.NONE);
+    }
+
+    @AfterEach
+    void stop() {
+        timers.shutdownNow();
+        shard.close();
+        log.close();
+    }
+
+    @Test
+    void aConsumerAtTheEndIsServedOnTheEventLoop() {
+        append(0, 10);
+        CompletableFuture<FetchResult> result = fetch(1, null);
+        append(0, 10);
+        assertThat(result).as("the apply thread only wakes the loop").isNotDone();
+
+        run(loop);
+
+        assertThat(readers).isEmpty();
+        assertThat(nextOffset(result)).isEqualTo(2);
+        assertThat(bytesRead).as("reads that may use the disk").hasValue(0);
+    }
+
+    @Test
+    void oldRecordsAreReadOnAReaderThread() {
+        for (int i = 0; i < 70; i++) {
+            append(0, 10);
+        }
+        assertThat(nextOffset(onReader(fetch(1, null)))).isEqualTo(70);
+    }
+
+    @Test
+    void aLargeBatchIsReadOnAReaderThread() {
+        append(0, 10);
+        append(0, FetchSession.MAX_LOOP_BYTES);
+        assertThat(nextOffset(onReader(fetch(1, null)))).isEqualTo(2);
+    }
+
+    @Test
+    void anOffsetAfterTheEndFailsWithoutAWait() {
+        assertThat(code(onReader(fetch(1, null)))).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
+    }
+
+    @Test
+    void theOwnerOfAPartitionIsServedOnTheEventLoopUntilItIsFenced() {
+        UUID group = fetches.groups.withoutMembers(Caller.BROKER.qualify("g"), deadline());
+        append(0, 10);
+        FetchQuery.Fence fence = new FetchQuery.Fence("g", claim(group, new UUID(2, 1)));
+        append(0, 10);
+        assertThat(nextOffset(fetch(1, fence))).isEqualTo(2);
+        assertThat(readers).isEmpty();
+
+        claim(group, new UUID(2, 2));
+
+        assertThat(code(onReader(fetch(1, fence)))).isEqualTo(ErrorCode.FENCED);
+        assertThat(code(onReader(fetch(2, fence)))).isEqualTo(ErrorCode.FENCED);
+    }
+
+    /** The search may wait for another broker, whose answer may need the event loop. */
+    @Test
+    void anUnknownGroupIsLookedUpOnAReaderThread() {
+        assertThat(code(onReader(fetch(0, new FetchQuery.Fence("g", 1))))).isEqualTo(ErrorCode.UNKNOWN_GROUP);
+    }
+
+    private long claim(UUID group, UUID member) {
+        int handle = Objects.requireNonNull(shard.partition(new PartitionId(TOPIC, 0)))
+                .handle();
+        join(shard.execute(new ShardCommand.InitPosition(handle, group, 0), deadline()));
+        return join(shard.execute(new ShardCommand.ClaimPosition(handle, group, member, 0), deadline()))
+                .orThrow("partition")
+                .ownerEpoch();
+    }
+
+    /** Waits for records of the first partition, and reads them, as a front-end does. */
+    private CompletableFuture<FetchResult> fetch(long offset, FetchQuery.@Nullable Fence fence) {
+        FetchQuery.Part part = new FetchQuery.Part(null, "t", 0, offset, MAX_BYTES, fence);
+        FetchSession session = fetches.open(
+                Caller.BROKER, new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1)), loop::add);
+        CompletableFuture<FetchSession> readable = new CompletableFuture<>();
+        session.start(() -> readable.complete(session));
+        return readable.thenCompose(same -> same.read(MAX_BYTES, result -> result));
+    }
+
+    /** Checks that only a reader thread completes a fetch. */
+    private CompletableFuture<FetchResult> onReader(CompletableFuture<FetchResult> result) {
+        run(loop);
+        assertThat(result).isNotDone();
+        assertThat(bytesRead).hasValue(0);
+        run(readers);
+        return result;
+    }
+
+    private static void run(Queue<Runnable> tasks) {
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
         }
     }
 
-    private FetchSession session(Shard shard) {
-        ClusterImage image = image();
-        Partitions partitions = new Partitions(() -> image, id -> shard, Routes.alone(1, id -> shard.leadership()));
-        FetchQuery query = new FetchQuery(
-                IntStream.range(0, PARTITIONS)
-                        .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
-                        .toList(),
-                1,
-                MAX_BYTES,
-                0);
-        return new Fetches(
-                        partitions,
-                        new Groups(
-                                partitions,
-                                new ShardCommands(
-                                        partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime),
-                                new Random(1)),
-                        System::nanoTime,
-                        Runnable::run,
-                        timers,
-                        Fetches.ReadListener.NONE)
-                .open(Caller.BROKER, query);
+    private static long nextOffset(CompletableFuture<FetchResult> result) {
+        assertThat(result).isDone();
+        return ((FetchAnswer.Records) join(result).answers().get(0)).nextOffset();
+    }
+
+    private static ErrorCode code(CompletableFuture<FetchResult> result) {
+        assertThat(result).isDone();
+        return ((FetchAnswer.Failed) join(result).answers().get(0)).fault().code();
+    }
+
+    @Test
+    void readsNoBatchForWhichTheAnswerHasNoRoom() {
+        for (int number = 0; number < PARTITIONS; number++) {
+            append(number, VALUE_BYTES);
+        }
+        List<FetchQuery.Part> parts = IntStream.range(0, PARTITIONS)
+                .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
+                .toList();
+        FetchSession session = fetches.open(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0), loop::add);
+
+        List<FetchAnswer> answers = join(onReader(session.read(Integer.MAX_VALUE, result -> result)))
+                .answers();
+
+        assertThat(answers).hasSize(PARTITIONS).allMatch(FetchAnswer.Records.class::isInstance);
+        List<FetchAnswer.Records> records =
+                answers.stream().map(FetchAnswer.Records.class::cast).toList();
+        assertThat(records.get(0).batches().remaining()).isGreaterThan(VALUE_BYTES);
+        assertThat(records.get(0).nextOffset()).isEqualTo(1);
+        assertThat(records.subList(1, PARTITIONS)).allSatisfy(each -> {
+            assertThat(each.batches().hasRemaining()).isFalse();
+            assertThat(each.nextOffset()).isZero();
+        });
+        assertThat(bytesRead.get()).isLessThan(MAX_BYTES);
+    }
+
+    private void append(int number, int valueBytes) {
+        BatchBuilder builder = new BatchBuilder(valueBytes + 100);
+        builder.append(1_000, null, new byte[valueBytes]);
+        join(shard.append(new PartitionId(TOPIC, number), builder.build(Compression.NONE), deadline()));
     }
 
     private static ClusterImage image() {
@@ -158,7 +262,7 @@ final class FetchSessionTest {
                 new TreeMap<>(),
                 new TreeMap<>(),
                 TopicSet.of(List.of(topic)),
-                List.of(),
+                Collections.nCopies(ClusterImage.SLOTS, 1),
                 0,
                 Formats.FIRST,
                 AccessImage.EMPTY,

@@ -10,13 +10,13 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -34,13 +34,9 @@ final class FetchesTest {
         return new Fetches(partitions, groups, System::nanoTime, handedOver::add, timers, Fetches.ReadListener.NONE);
     }
 
-    private static FetchSession open(Fetches fetches, FetchQuery.@Nullable Fence fence) {
-        FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, fence);
-        return fetches.open(Caller.BROKER, new FetchQuery(List.of(part), 1, 100, 1_000_000_000));
-    }
-
-    private void start(FetchQuery.@Nullable Fence fence) {
-        open(fetches(), fence).start(readable::incrementAndGet);
+    private static FetchSession open(Fetches fetches) {
+        FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, null);
+        return fetches.open(Caller.BROKER, new FetchQuery(List.of(part), 1, 100, 1_000_000_000), Runnable::run);
     }
 
     @AfterEach
@@ -50,15 +46,18 @@ final class FetchesTest {
 
     @Test
     void aReadBeginsWhereItCame() {
-        start(null);
+        open(fetches()).start(readable::incrementAndGet);
         assertThat(readable).hasValue(1);
         assertThat(handedOver).isEmpty();
     }
 
-    /** Which may ask another broker for the group, and wait for the answer: on the thread of the network that would bring it, for ever. */
     @Test
-    void aReadForAGroupBeginsOnAThreadThatMayWait() {
-        start(new FetchQuery.Fence("group", 1));
+    void aReadOfManyPartitionsBeginsOnAReaderThread() {
+        FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, null);
+        List<FetchQuery.Part> parts = Collections.nCopies(FetchSession.MAX_LOOP_PARTS + 1, part);
+        fetches()
+                .open(Caller.BROKER, new FetchQuery(parts, 1, 100, 1_000_000_000), Runnable::run)
+                .start(readable::incrementAndGet);
         assertThat(readable).hasValue(0);
         assertThat(handedOver).hasSize(1);
         handedOver.remove().run();
@@ -68,11 +67,11 @@ final class FetchesTest {
     @Test
     void aSessionThatWasAbandonedBeforeItsStartNeitherWaitsNorReads() {
         Fetches fetches = fetches();
-        FetchSession session = open(fetches, null);
+        FetchSession session = open(fetches);
         session.abandon();
         session.start(readable::incrementAndGet);
         assertThat(readable).hasValue(0);
         assertThat(fetches.waiting()).isZero();
-        assertThat(session.read(Integer.MAX_VALUE).answers()).isEmpty();
+        assertThat(session.read(Integer.MAX_VALUE, FetchResult::answers)).isCompletedWithValue(List.of());
     }
 }

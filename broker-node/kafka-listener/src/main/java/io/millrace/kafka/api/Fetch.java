@@ -23,7 +23,9 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -104,8 +106,8 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                         : TimeUnit.MILLISECONDS.toNanos(Math.min(
                                 request.maxWaitMs(), core.requestTimeout().toMillis())));
         return waited(call, query)
-                .thenCompose(session -> read(call, session, maxBytes))
-                .thenApply(result -> response(call, all, read, result, maxBytes));
+                .thenCompose(session ->
+                        read(call, session, maxBytes, result -> response(call, all, read, result, maxBytes)));
     }
 
     /** Returns the partitions that one fetch reads. Of too many, each fetch reads other ones. */
@@ -132,41 +134,52 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     /** Returns a future that completes when the session is readable. */
     private CompletableFuture<FetchSession> waited(Call call, FetchQuery query) {
         CompletableFuture<Void> readable = new CompletableFuture<>();
-        FetchSession session = core.core().fetches().open(call.caller(), query);
+        FetchSession session = core.core().fetches().open(call.caller(), query, call.loop());
         session.start(() -> readable.complete(null));
         return readable.thenApply(now -> session);
     }
 
     /** Reads as much as memory allows now. Only a first batch that is larger than that has to wait for memory. */
-    private CompletableFuture<FetchResult> read(Call call, FetchSession session, int maxBytes) {
+    private CompletableFuture<FetchResponseData> read(
+            Call call, FetchSession session, int maxBytes, Function<FetchResult, FetchResponseData> respond) {
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         var unused =
                 core.core().admission().admitUpTo(call.caller(), Lane.READ, maxBytes, Runnable::run, granted::complete);
-        return read(call, session, granted);
+        return read(call, session, granted, respond);
     }
 
-    private CompletableFuture<FetchResult> read(Call call, FetchSession session, CompletableFuture<Grant> granted) {
+    private CompletableFuture<FetchResponseData> read(
+            Call call,
+            FetchSession session,
+            CompletableFuture<Grant> granted,
+            Function<FetchResult, FetchResponseData> respond) {
+        // A grant that had to wait arrives on the thread that has released the memory, which has other work.
+        Executor executor = granted.isDone() ? Runnable::run : core.reads();
         return granted.whenComplete((grant, failure) -> call.held().add(grant))
                 .thenComposeAsync(
-                        grant -> {
-                            FetchResult result = session.read((int) grant.bytes());
-                            if (result.neededBytes() == 0) {
-                                grant.settle(result.bytes());
-                                return CompletableFuture.completedFuture(result);
-                            }
-                            grant.close();
-                            CompletableFuture<Grant> larger = new CompletableFuture<>();
-                            var unused = core.core()
-                                    .admission()
-                                    .admit(
-                                            call.caller(),
-                                            Lane.READ,
-                                            result.neededBytes(),
-                                            Runnable::run,
-                                            larger::complete);
-                            return read(call, session, larger);
-                        },
-                        core.reads());
+                        grant -> session.read((int) grant.bytes(), result -> attempt(grant, result, respond)), executor)
+                .thenCompose(attempt -> {
+                    if (attempt.response() != null) {
+                        return CompletableFuture.completedFuture(attempt.response());
+                    }
+                    CompletableFuture<Grant> larger = new CompletableFuture<>();
+                    var unused = core.core()
+                            .admission()
+                            .admit(call.caller(), Lane.READ, attempt.neededBytes(), Runnable::run, larger::complete);
+                    return read(call, session, larger, respond);
+                });
+    }
+
+    /** The response, or else the memory that the first batch needs. */
+    private record Attempt(@Nullable FetchResponseData response, int neededBytes) {}
+
+    private static Attempt attempt(Grant grant, FetchResult result, Function<FetchResult, FetchResponseData> respond) {
+        if (result.neededBytes() > 0) {
+            grant.close();
+            return new Attempt(null, result.neededBytes());
+        }
+        grant.settle(result.bytes());
+        return new Attempt(respond.apply(result), 0);
     }
 
     private FetchResponseData response(

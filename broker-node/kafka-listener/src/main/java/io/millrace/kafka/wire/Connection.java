@@ -102,7 +102,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 services.admission(),
                 this::onLoop,
                 services.workers(),
-                (version, client, held) -> new Call(version, client, login, unstored, appends, gaps, held),
+                (version, client, held) ->
+                        new Call(version, client, login, unstored, appends, gaps, channel.eventLoop(), held),
                 this::disconnect);
     }
 

@@ -153,6 +153,11 @@ public final class PositionRow {
         throw RowBytes.corrupt("positions");
     }
 
+    /** Returns whether a key is that of a position, and not that of a lookup row. */
+    public static boolean isPosition(byte[] key) {
+        return key[0] == BY_PARTITION;
+    }
+
     public static byte[] key(int partition, UUID group) {
         return RowBytes.put(ByteBuffer.allocate(21).put(BY_PARTITION).putInt(partition), group)
                 .array();

@@ -9,6 +9,7 @@ import io.millrace.broker.forward.Reading;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,7 +87,9 @@ final class BudgetedRead {
         if (!granted.isDone() && !waitFor(grant, granted)) {
             grant.close();
         }
-        return granted.thenCompose(memory -> read(memory, leastBytes));
+        // A grant that had to wait arrives on the thread that has released the memory, which has other work.
+        Executor executor = granted.isDone() ? Runnable::run : readings.readers();
+        return granted.thenComposeAsync(memory -> read(memory, leastBytes), executor);
     }
 
     private synchronized boolean waitFor(Grant grant, CompletableFuture<Grant> granted) {

@@ -18,6 +18,7 @@ import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.common.Faults;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.ClaimResponse;
@@ -78,6 +79,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 core.fetches(),
                 others == null ? errors : errors.withoutLeaders(), // the client cannot reach the leaders
                 settings.readers(),
+                Transport.loopOfCurrentCall(settings.readers()),
                 settings.maxResponseBytes(),
                 Context.current(),
                 others);

@@ -27,13 +27,16 @@ import org.jspecify.annotations.Nullable;
  * Creates the readings of one call. Converts its requests to fetch sessions, and their results to responses. Thread
  * safe.
  *
+ * @param readers may block
+ * @param loop the thread of the call's connection
  * @param call the context of the call, which has its caller
  * @param others reads the partitions that other brokers lead; null: the client reads there itself
  */
 record Readings(
         Fetches fetches,
         Errors errors,
-        Executor executor,
+        Executor readers,
+        Executor loop,
         int maxResponseBytes,
         Context call,
         @Nullable Forwarding others) {
@@ -48,7 +51,7 @@ record Readings(
     }
 
     private Reading here(FetchRequest request) {
-        return new LocalReading(fetches.open(Callers.current(), query(request)));
+        return new LocalReading(fetches.open(Callers.current(), query(request), loop));
     }
 
     private FetchQuery query(FetchRequest request) {
@@ -121,15 +124,12 @@ record Readings(
 
         @Override
         public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
-            return CompletableFuture.supplyAsync(
-                    () -> {
-                        var read = session.read(allowedBytes);
-                        if (read.neededBytes() > 0) {
-                            throw new TooLargeException(read.neededBytes());
-                        }
-                        return response(read.answers());
-                    },
-                    executor);
+            return session.read(allowedBytes, read -> {
+                if (read.neededBytes() > 0) {
+                    throw new TooLargeException(read.neededBytes());
+                }
+                return response(read.answers());
+            });
         }
 
         @Override

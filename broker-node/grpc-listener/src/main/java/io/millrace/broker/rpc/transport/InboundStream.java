@@ -112,6 +112,10 @@ final class InboundStream {
         return accounts.requests();
     }
 
+    EventExecutor loop() {
+        return loop;
+    }
+
     RequestFrames.Accounts accounts() {
         return accounts;
     }

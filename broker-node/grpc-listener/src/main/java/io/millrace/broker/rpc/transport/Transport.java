@@ -152,6 +152,12 @@ public final class Transport implements ServerInterceptor {
         }
     }
 
+    /** Returns the thread of the current call's connection, or {@code otherwise} for a call within this process. */
+    public static Executor loopOfCurrentCall(Executor otherwise) {
+        InboundStream stream = STREAM.get();
+        return stream == null ? otherwise : stream.loop();
+    }
+
     /** Returns the pool for blocking calls, on which the connection of the current call takes turns with the others. */
     public Executor executorOfCurrentCall() {
         InboundStream stream = STREAM.get();

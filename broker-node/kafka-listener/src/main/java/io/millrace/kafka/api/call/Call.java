@@ -5,6 +5,7 @@ import io.millrace.broker.admission.Grant;
 import io.millrace.broker.produce.AppendOrder;
 import io.millrace.kafka.security.ConnectionLogin;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 
 /**
  * The metadata of a request that a handler receives besides the body.
@@ -14,6 +15,7 @@ import java.util.Queue;
  * @param unstored the batches of this connection that are not stored
  * @param appendOrder the order of this connection's appends
  * @param gaps the gaps at partition ends that this connection was told of
+ * @param loop the thread of this connection; its tasks must be short and must not block
  * @param held the memory that the response occupies; released when the response was sent
  */
 public record Call(
@@ -23,6 +25,7 @@ public record Call(
         UnstoredBatches unstored,
         AppendOrder appendOrder,
         SeenGaps gaps,
+        Executor loop,
         Queue<Grant> held) {
     public Caller caller() {
         return login.caller();

@@ -50,6 +50,11 @@ public final class Groups {
         return found;
     }
 
+    /** Returns the id of a group if it is cached; else null. Does not block. */
+    public @Nullable UUID cachedId(QualifiedName name) {
+        return ids.getIfPresent(name);
+    }
+
     /**
      * Returns the id of a group whose readers choose their partitions themselves. Creates the group if it does not
      * exist. Queries its home shard each time.
