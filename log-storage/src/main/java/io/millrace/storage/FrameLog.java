@@ -27,7 +27,12 @@ public interface FrameLog extends ExtentSource {
      */
     Extent append(long term, long raftIndex, int payloadCrc, List<ByteBuffer> payload);
 
-    /** Makes every frame appended before the call durable: writes the bytes, and fsyncs the file and the directory. */
+    /**
+     * Makes every frame appended before the call durable: writes the bytes, and fsyncs the file and the directory.
+     *
+     * <p>The calling thread does the I/O. It must not be interrupted during the call, because the JDK would close the
+     * file in the middle of a write, which fails the log. An interrupt from before the call is harmless and remains set.
+     */
     void flush();
 
     /** Discards every frame with an index ≥ raftIndex that is not yet applied. Their bytes are dead. Does not block. */

@@ -371,6 +371,7 @@ class ArchitectureTest {
         "WarmUp", // leaves CPU time to the rest of the start
         "SecondTry", // backs off before a retry
         "FollowerAppender", // backs off before a retry; otherwise it is unparked by events
+        "ApplyRuns", // lets committed entries accumulate on a follower
         "SenderMailbox", // is unparked by events
         "ShardOpening", // polls for free disk space, for which there is no event
         "SingleBrokerBootstrap", // polls for the shards, once at the start

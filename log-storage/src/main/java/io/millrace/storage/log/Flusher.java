@@ -7,20 +7,14 @@ import io.millrace.storage.log.Tail.Piece;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the tail to disk. Writes and forces run on a dedicated thread that is never interrupted. An interrupt would
- * close the file in the middle of a write, and it would be unknown whether the write was completed.
+ * Writes the tail to disk, on the caller's thread. Thread safe; flushes run one at a time.
  *
  * <p>Order: a file is forced for the last time before the next one is created. The name of a new file is forced with
  * its first bytes. So a valid file header proves that the previous file is complete.
@@ -33,10 +27,9 @@ final class Flusher {
     private final Tail tail;
     private final SegmentFiles files;
     private final Health health;
-    private final ExecutorService thread;
-    private final Object flushing = new Object();
+    private final ReentrantLock flushing = new ReentrantLock();
 
-    // Owned by the flush thread.
+    // Owned by the thread that holds the lock.
     private @Nullable LogFile active;
     private int activeFile;
     /** Description of the current operation. Built once per file, because writes are frequent. */
@@ -62,57 +55,32 @@ final class Flusher {
         this.files = files;
         this.health = health;
         activate(active, activeFile);
-        this.thread = Executors.newSingleThreadExecutor(work -> {
-            Thread made = new Thread(work, "shard-log-flush-" + directory.getFileName());
-            made.setDaemon(true);
-            return made;
-        });
     }
 
-    /**
-     * Writes and forces all frames appended so far. If the caller is interrupted, the flush completes and the interrupt
-     * status is restored.
-     */
+    /** Writes and forces all frames appended so far. See {@link io.millrace.storage.FrameLog#flush}. */
     void flush() {
+        boolean interrupted = false;
         // Held for the whole flush: a second caller that finds no new bytes must not return before the bytes of the
         // first one are durable.
-        synchronized (flushing) {
+        flushing.lock();
+        try {
+            interrupted = Thread.interrupted();
+            health.check(); // the previous flush may have failed with these bytes
             List<Piece> pieces = tail.cut();
             if (!pieces.isEmpty()) {
-                await(pieces);
+                write(pieces);
             }
-        }
-    }
-
-    private void await(List<Piece> pieces) {
-        Future<?> flushed;
-        try {
-            flushed = thread.submit(() -> write(pieces));
-        } catch (RejectedExecutionException e) {
-            throw new StorageException(StorageException.Kind.CLOSED, "The log is closed", e);
-        }
-        boolean interrupted = false;
-        try {
-            while (true) {
-                try {
-                    flushed.get();
-                    return;
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                } catch (ExecutionException e) {
-                    throw failure(e.getCause());
-                }
-            }
+        } catch (RuntimeException | Error e) {
+            throw failure(e);
         } finally {
+            flushing.unlock();
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    private StorageException failure(@Nullable Throwable cause) {
-        Throwable reason =
-                cause == null ? new IllegalStateException("the log flush failed for an unknown reason") : cause;
+    private StorageException failure(Throwable reason) {
         if (reason instanceof StorageException known && known.kind() == StorageException.Kind.CLOSED) {
             return known;
         }
@@ -190,36 +158,36 @@ final class Flusher {
 
     /** Waits for a flush in progress, at most for the time that a write may take, and closes the file. */
     void close(long limitNanos) {
-        Future<?> closing = thread.submit(this::closeFile);
-        thread.shutdown();
-        boolean interrupted = false;
-        long left = limitNanos;
-        try {
-            while (true) {
-                try {
-                    closing.get(left, TimeUnit.NANOSECONDS);
-                    return;
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                } catch (ExecutionException | TimeoutException e) {
-                    LOG.warn("Failed to close the active segment file in {}", directory, e);
-                    return;
-                }
-            }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+        if (!tryLock(limitNanos)) {
+            LOG.warn("Failed to close the active segment file in {}: a write to it has not returned", directory);
+            return;
         }
-    }
-
-    private void closeFile() {
         try {
             if (active != null) {
                 active.close();
             }
         } catch (IOException e) {
             LOG.warn("Failed to close the active segment file in {}", directory, e);
+        } finally {
+            flushing.unlock();
+        }
+    }
+
+    /** Waits for the lock. An interrupt does not end the wait, and remains set. */
+    private boolean tryLock(long limitNanos) {
+        boolean interrupted = false;
+        try {
+            while (true) {
+                try {
+                    return flushing.tryLock(limitNanos, TimeUnit.NANOSECONDS);
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 }

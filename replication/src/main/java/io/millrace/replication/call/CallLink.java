@@ -50,11 +50,14 @@ final class CallLink {
         this.port = port;
     }
 
-    /** Returns the current connection. If there is none, it opens one, or waits for one that is being opened. */
-    OpenCalls connected() throws IOException {
+    /** Returns the current connection. If there is none and {@code connects}, it opens one, or waits for one that is being opened. */
+    OpenCalls connected(boolean connects) throws IOException {
         OpenCalls open = current;
         if (open != null && open.isUp()) {
             return open;
+        }
+        if (!connects) {
+            throw new IOException("not connected to " + this);
         }
         CompletableFuture<OpenCalls> ours = new CompletableFuture<>();
         CompletableFuture<OpenCalls> attempt;

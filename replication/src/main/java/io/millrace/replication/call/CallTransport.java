@@ -107,11 +107,17 @@ public final class CallTransport implements AutoCloseable {
      *     whether the peer received the call
      */
     public CompletableFuture<ByteBuffer> call(int broker, String host, int port, int kind, byte[] request) {
+        return call(broker, host, port, kind, request, true);
+    }
+
+    /** As {@link #call(int, String, int, int, byte[])}. Unless {@code connects}, it fails without a connection, and never blocks. */
+    public CompletableFuture<ByteBuffer> call(
+            int broker, String host, int port, int kind, byte[] request, boolean connects) {
         CallLink link = links.computeIfAbsent(
                 InetSocketAddress.createUnresolved(host, port),
                 any -> new CallLink(loop, names, wire, broker, host, port));
         try {
-            return link.connected().call(kind, request);
+            return link.connected(connects).call(kind, request);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }

@@ -1,5 +1,6 @@
 package io.millrace.replication.checkpoint;
 
+import io.millrace.common.Threads;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
@@ -17,6 +18,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 
 /**
@@ -54,12 +57,25 @@ public record CheckpointMaker(int shard, String source, ShardLog log, PartitionI
         try {
             fileOps.createDirectories(paths.log());
             AppliedMark mark = index.checkpoint(paths.index());
-            log.flush();
+            flush();
             List<CheckpointFile> files = indexFiles(paths.index());
             files.addAll(linkSegments(paths, mark, floor));
             return new CheckpointManifest(shard, source, mark, files);
         } catch (IOException e) {
             throw StorageException.of("Failed to create a checkpoint in " + directory, e);
+        }
+    }
+
+    /** Flushes the log on another thread, because a stopping broker interrupts this one. */
+    private void flush() {
+        try {
+            CompletableFuture.runAsync(
+                            log::flush,
+                            task -> Threads.daemon("shard-" + shard + "-fsync", task)
+                                    .start())
+                    .join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof StorageException known ? known : e;
         }
     }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -24,17 +25,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exchanges the payloads of this broker's shards with peers. One instance per broker. Thread safe. It pushes the
- * payloads of shards that this broker leads, passes received ones to their shard, and pulls the missing ones.
+ * Exchanges the payloads of this broker's shards with peers. One instance per broker. Thread safe. It sends the
+ * payloads of shards that this broker leads: small ones attached to Raft's append requests, the others by push. It passes received ones to their shard, and pulls the missing ones.
  *
  * <p>Create it first, pass it to the streams as their listener, then {@link #attach} the streams.
  */
 public final class PayloadExchange implements PeerListener, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(PayloadExchange.class);
+
+    /** Maximum size of an attached payload. Above it, the additional copies cost more than a push. */
+    public static final int MAX_ATTACHED_BYTES = 128 << 10;
+
     private static final long SWEEP_MILLIS = 10;
     private static final long PULL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final PayloadEvents events;
+    private final BooleanSupplier mayAttach;
     private final LongSupplier nanos;
     private final Map<Integer, ShardPayloads> shards = new ConcurrentHashMap<>();
     private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
@@ -46,7 +52,12 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     private volatile @Nullable PeerStreams streams;
     private volatile IntConsumer onOrphaned = shard -> {};
 
-    public PayloadExchange(PayloadEvents events, LongSupplier nanos) {
+    /**
+     * @param mayAttach whether all brokers read attached payloads. An older one would ignore them, wait for a push, and
+     *     then pull each payload
+     */
+    public PayloadExchange(PayloadEvents events, BooleanSupplier mayAttach, LongSupplier nanos) {
+        this.mayAttach = mayAttach;
         this.events = events;
         this.nanos = nanos;
         ScheduledThreadPoolExecutor one = new ScheduledThreadPoolExecutor(1, Threads.named("payload-pull"));
@@ -76,19 +87,33 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
         payloads.close();
     }
 
-    /** Sends a payload to the other replicas. This broker leads the shard. */
+    /** Sends a payload to the other replicas, unless it will be attached. This broker leads the shard. */
     public void push(ShardPayloads payloads, long term, long raftIndex, int length, int crc) {
         PeerStreams peers = streams;
-        if (peers != null) {
+        if (peers != null && !isAttached(length)) {
             PayloadId id = new PayloadId(payloads.shard(), term, raftIndex);
             payloads.members().others().forEach(broker -> peers.push(broker, id, length, crc));
         }
     }
 
+    /**
+     * Returns the payload to attach to an entry; null: it was pushed, or it is no longer in memory and the follower
+     * pulls it.
+     */
+    public byte @Nullable [] attachment(ShardPayloads payloads, long term, long raftIndex, int length) {
+        return isAttached(length) ? payloads.copyFromMemory(term, raftIndex, length) : null;
+    }
+
+    private boolean isAttached(int length) {
+        return length <= MAX_ATTACHED_BYTES && mayAttach.getAsBoolean();
+    }
+
     /** See {@link ShardPayloads#expect}. */
-    public CompletableFuture<Void> expect(ShardPayloads payloads, long term, long raftIndex, int length, int crc) {
+    public CompletableFuture<Void> expect(
+            ShardPayloads payloads, long term, long raftIndex, int length, int crc, @Nullable ByteBuffer attached) {
         PayloadId id = new PayloadId(payloads.shard(), term, raftIndex);
-        CompletableFuture<Void> future = payloads.expect(id, length, crc, nanos.getAsLong());
+        CompletableFuture<Void> future = payloads.expect(
+                id, length, crc, attached == null ? null : AttachedPayload.of(id, attached), nanos.getAsLong());
         if (!future.isDone()) {
             sweepSoon();
         }

@@ -10,6 +10,7 @@ import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.LentBytes;
 import io.millrace.storage.StorageException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,14 +21,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The payloads of one shard on this replica. On the leader they come from the proposer. On a follower, header and
- * payload arrive separately and in any order. This class matches them: it appends the payloads to the shard log in the
+ * The payloads of one shard on this replica. On the leader they come from the proposer. On a follower, a small
+ * payload arrives with its header; otherwise the two arrive separately and in any order. This class matches them: it appends the payloads to the shard log in the
  * order of the headers, and only if length and checksum match the header.
  *
  * <p>Thread safe: one lock guards the waiting payloads and all writing calls to the shard log. Futures complete outside
@@ -59,7 +64,10 @@ public final class ShardPayloads {
 
     private static final long RETRY_NANOS = 50_000_000;
 
-    /** More than the timeout of a pull, and less than the time after which Ratis treats the log as failed. */
+    /** Maximum time that Raft's log writer waits for a payload. After it the log has failed. */
+    private static final long ARRIVAL_SECONDS = 30;
+
+    /** More than the timeout of a pull, and less than {@link #ARRIVAL_SECONDS}. */
     private static final long ORPHAN_NANOS = 2_500_000_000L;
 
     /** Equals 4 MB/s. */
@@ -98,6 +106,7 @@ public final class ShardPayloads {
     private final int shard;
     private final FrameLog shardLog;
     private final Applied applied;
+    private final PayloadFsync fsync;
     private final Object lock = new Object();
 
     @GuardedBy("lock")
@@ -117,13 +126,22 @@ public final class ShardPayloads {
     @GuardedBy("lock")
     private long headSinceNanos;
 
+    /** Whether a payload was appended since the last flush began. */
+    @GuardedBy("lock")
+    private boolean isUnflushed;
+
     @GuardedBy("lock")
     private boolean closed;
 
+    /** Whether closing has abandoned a payload. No flush may succeed after that, because its entry would count as durable. */
+    @GuardedBy("lock")
+    private boolean isClosedWhileWaiting;
+
     private volatile ShardMembers members = ShardMembers.ALONE;
 
-    public ShardPayloads(int shard, FrameLog shardLog, Applied applied) {
+    public ShardPayloads(int shard, FrameLog shardLog, Applied applied, LongSupplier nanos) {
         this.shard = shard;
+        this.fsync = new PayloadFsync(shard, shardLog::flush, nanos);
         this.shardLog = shardLog;
         this.applied = applied;
     }
@@ -151,24 +169,32 @@ public final class ShardPayloads {
                         + " while the payload of entry " + wanted.firstKey() + " is missing");
             }
             shardLog.append(term, raftIndex, crc, payload);
+            isUnflushed = true;
         }
     }
 
     /**
      * Handles the arrival of an entry's header. The future completes when the payload is in the shard log, or when the
      * entry was truncated. It fails if the shard closes before that.
+     *
+     * @param attached the payload, if it arrived with the header
      */
-    CompletableFuture<Void> expect(PayloadId id, int length, int crc, long nowNanos) {
+    CompletableFuture<Void> expect(
+            PayloadId id, int length, int crc, @Nullable ReceivedPayload attached, long nowNanos) {
         List<CompletableFuture<Void>> done = new ArrayList<>();
         Wanted want = new Wanted(id, length, crc, nowNanos);
         synchronized (lock) {
             if (closed) {
+                isClosedWhileWaiting = true;
                 return CompletableFuture.failedFuture(closing());
             }
             if (wanted.isEmpty()) {
                 headSinceNanos = nowNanos;
             }
             wanted.put(id.raftIndex(), want);
+            if (attached != null) {
+                take(want, attached);
+            }
             ReceivedPayload payload = early.remove(id);
             if (payload != null) {
                 earlyBytes -= payload.bytes().remaining();
@@ -247,6 +273,7 @@ public final class ShardPayloads {
                 return;
             }
             shardLog.append(first.id.term(), first.id.raftIndex(), first.crc, List.of(payload.bytes()));
+            isUnflushed = true;
             payload.close();
             wanted.pollFirstEntry();
             headSinceNanos = nowNanos;
@@ -297,8 +324,43 @@ public final class ShardPayloads {
         }
     }
 
-    public void flush() {
-        shardLog.flush();
+    /**
+     * Makes the payloads of the entries up to {@code raftIndex} durable. Called by Raft's log writer. It blocks until
+     * they have arrived, but the fsync may continue after the return: see {@link PayloadFsync}.
+     *
+     * @throws IOException if the shard closes, or a payload is still missing after {@link #ARRIVAL_SECONDS}
+     */
+    public CompletableFuture<Void> flush(long raftIndex) throws IOException {
+        while (true) {
+            Map.Entry<Long, Wanted> missing;
+            boolean hasBytes;
+            synchronized (lock) {
+                if (isClosedWhileWaiting) {
+                    throw closing();
+                }
+                missing = wanted.floorEntry(raftIndex);
+                hasBytes = isUnflushed;
+                isUnflushed &= missing != null;
+            }
+            if (missing == null) {
+                return fsync.start(hasBytes);
+            }
+            // If this entry is truncated instead, earlier payloads may still be missing.
+            await(missing.getValue());
+        }
+    }
+
+    private void await(Wanted missing) throws IOException {
+        try {
+            missing.future.get(ARRIVAL_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for the payload " + missing.id);
+        } catch (ExecutionException e) {
+            throw closing();
+        } catch (TimeoutException e) {
+            throw new IOException("timed out waiting for the payload " + missing.id, e);
+        }
     }
 
     /** Stops all writes. Waiting futures fail. */
@@ -306,6 +368,7 @@ public final class ShardPayloads {
         List<CompletableFuture<Void>> failed = new ArrayList<>();
         synchronized (lock) {
             closed = true;
+            isClosedWhileWaiting |= !wanted.isEmpty();
             for (Wanted each : wanted.values()) {
                 if (each.payload != null) {
                     each.payload.close();
@@ -459,6 +522,22 @@ public final class ShardPayloads {
             LentBytes lent =
                     frame == null || frame.payload().length() != length ? null : shardLog.lend(frame.payload());
             return lent == null ? null : new LentPayload(lent.parts(), lent.giveBack());
+        }
+    }
+
+    /** Returns a copy of a payload of that length, if it is still in the memory of the shard log. */
+    byte @Nullable [] copyFromMemory(long term, long raftIndex, int length) {
+        Extent found = locate(term, raftIndex);
+        LentBytes lent = found == null || found.length() != length ? null : shardLog.lend(found);
+        if (lent == null) {
+            return null;
+        }
+        try {
+            ByteBuffer copy = ByteBuffer.allocate(length);
+            lent.parts().forEach(copy::put);
+            return copy.array();
+        } finally {
+            lent.giveBack().run();
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -26,7 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Replicates the leader's log to one follower. One thread, owned by Ratis, decides what to send. It pipelines entries:
  * it sends more before the previous ones are acknowledged, and sends heartbeats independently. It sends the commit
- * index with the next entries, or in a heartbeat if there are none.
+ * index with the next entries, or in a heartbeat if there are none. If the follower has all earlier entries, the thread
+ * that appends a new entry sends it itself, which saves a thread switch.
  *
  * <p>The network thread handles successful replies, because callers wait for them. Any other result of a request ends
  * its {@link Flight}. The appender's thread then returns to the start of that flight, or to the index that the follower
@@ -37,6 +39,12 @@ final class FollowerAppender extends LogAppenderBase {
 
     /** Maximum number of unacknowledged requests with entries. */
     private static final int WINDOW = 8;
+
+    /**
+     * No more entries are sent while requests of this size are unacknowledged. The heartbeats and votes of all shards
+     * share the connection, and must not wait long behind attached payloads.
+     */
+    static final int WINDOW_BYTES = 512 << 10;
 
     /** Maximum time before a follower is notified that its entries are committed. */
     private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -52,6 +60,7 @@ final class FollowerAppender extends LogAppenderBase {
         private final long start;
 
         private final AtomicInteger unanswered = new AtomicInteger();
+        private final AtomicInteger unansweredBytes = new AtomicInteger();
         private final AtomicInteger heartbeats = new AtomicInteger();
         private final AtomicReference<@Nullable Trouble> trouble = new AtomicReference<>();
         private volatile boolean isConfirmed;
@@ -67,7 +76,7 @@ final class FollowerAppender extends LogAppenderBase {
          * one request.
          */
         private boolean isFull() {
-            return unanswered.get() >= (isConfirmed ? WINDOW : 1);
+            return unanswered.get() >= (isConfirmed ? WINDOW : 1) || unansweredBytes.get() >= WINDOW_BYTES;
         }
     }
 
@@ -79,6 +88,7 @@ final class FollowerAppender extends LogAppenderBase {
 
     private final RaftServerCalls calls;
     private final LongSupplier nanos;
+    private final ShardStateMachine<?> machine;
     private final boolean isCommitUrgent;
     private volatile Flight flight;
     private volatile @Nullable Thread thread;
@@ -89,7 +99,13 @@ final class FollowerAppender extends LogAppenderBase {
 
     private volatile long callId;
 
-    // Owned by the appender's thread:
+    /** Held by the thread that sends. Only the appender's thread waits for it. */
+    private final ReentrantLock sending = new ReentrantLock();
+
+    // Owned by the thread that holds the lock:
+    /** Whether the appender's thread wakes by itself in time to send the next commit index. */
+    private boolean wakesSoon;
+
     private int failures;
     private long behindSinceNanos;
     private boolean isBehind;
@@ -103,8 +119,8 @@ final class FollowerAppender extends LogAppenderBase {
         super(server, leader, follower);
         this.calls = calls;
         this.nanos = nanos;
-        this.isCommitUrgent =
-                server.getStateMachine() instanceof ShardStateMachine<?> machine && machine.isAwaitedOnFollowers();
+        this.machine = (ShardStateMachine<?>) server.getStateMachine();
+        this.isCommitUrgent = machine.isAwaitedOnFollowers();
         this.flight = new Flight(follower.getNextIndex());
     }
 
@@ -129,8 +145,44 @@ final class FollowerAppender extends LogAppenderBase {
      */
     @Override
     public void notifyLogAppender() {
-        if ((hasAppendEntries() && !flight.isFull()) || getHeartbeatWaitTimeMs() <= 0 || hasUrgentCommit()) {
+        boolean hasEntries = hasAppendEntries();
+        if (hasEntries && sendNewest()) {
+            return;
+        }
+        if (hasEntries) {
+            flight.isAwaited = true; // if the flight is full, the next reply wakes the thread
+        }
+        if ((hasEntries && !flight.isFull()) || getHeartbeatWaitTimeMs() <= 0 || hasUrgentCommit()) {
             wake();
+        }
+    }
+
+    /** Sends the newest entry on the caller's thread, if only that one is missing. Never blocks. Returns whether it has. */
+    private boolean sendNewest() {
+        if (sending.isHeldByCurrentThread() || !sending.tryLock()) {
+            return false;
+        }
+        try {
+            Flight current = flight;
+            if (!isRunning()
+                    || !current.isConfirmed
+                    || current.trouble.get() != null
+                    || current.isFull()
+                    || getHeartbeatWaitTimeMs() <= 0
+                    || getFollower().getNextIndex() != getRaftLog().getNextIndex() - 1
+                    || !send(false)) {
+                return false;
+            }
+            if (!wakesSoon || hasAppendEntries()) {
+                wake();
+            }
+            return true;
+        } catch (IOException | RuntimeException e) {
+            // The caller has already appended the entry, and must not fail. The appender's thread tries again.
+            log.debug("{}: failed to send the newest entry", this, e);
+            return false;
+        } finally {
+            sending.unlock();
         }
     }
 
@@ -154,7 +206,14 @@ final class FollowerAppender extends LogAppenderBase {
         thread = Thread.currentThread();
         while (isRunning()) {
             isCalled = false;
-            long pause = step();
+            long pause;
+            sending.lock();
+            try {
+                pause = step();
+                wakesSoon = pause <= COMMIT_NANOS;
+            } finally {
+                sending.unlock();
+            }
             if (!isCalled && pause > 0) {
                 LockSupport.parkNanos(this, pause);
             }
@@ -231,22 +290,28 @@ final class FollowerAppender extends LogAppenderBase {
     private boolean send(boolean isHeartbeat) throws IOException {
         Flight current = flight;
         long id = callId + 1;
-        AppendEntriesRequestProto request = newAppendEntriesRequest(id, isHeartbeat);
-        if (request == null) {
+        AppendEntriesRequestProto headers = newAppendEntriesRequest(id, isHeartbeat);
+        if (headers == null) {
             return false;
         }
+        AppendEntriesRequestProto request =
+                machine.data().withPayloads(headers, WINDOW_BYTES - current.unansweredBytes.get());
         callId = id;
         List<LogEntryProto> entries = request.getEntriesList();
         AtomicInteger unanswered = entries.isEmpty() ? current.heartbeats : current.unanswered;
         unanswered.incrementAndGet();
+        int bytes = entries.isEmpty() ? 0 : request.getSerializedSize();
+        current.unansweredBytes.addAndGet(bytes);
         if (!entries.isEmpty()) {
+            isBehind = false; // the request has the commit index
             getFollower().increaseNextIndex(entries.get(entries.size() - 1).getIndex() + 1);
         }
         resetHeartbeatTrigger();
         getFollower().updateLastRpcSendTime(entries.isEmpty());
         long first = entries.isEmpty() ? -1 : entries.get(0).getIndex();
         Timestamp sent = Timestamp.currentTime();
-        var unused = calls.append(request).whenComplete((reply, failure) -> {
+        var unused = calls.append(request, Thread.currentThread() == thread).whenComplete((reply, failure) -> {
+            current.unansweredBytes.addAndGet(-bytes);
             unanswered.decrementAndGet();
             if (reply != null) {
                 getFollower().updateLastRespondedAppendEntriesSendTime(sent);
@@ -357,8 +422,6 @@ final class FollowerAppender extends LogAppenderBase {
     @Override
     public @Nullable TermIndex getPrevious(long nextIndex) {
         TermIndex previous = super.getPrevious(nextIndex);
-        return previous != null || !(getServer().getStateMachine() instanceof ShardStateMachine<?> machine)
-                ? previous
-                : machine.purgedTerms().at(nextIndex - 1);
+        return previous != null ? previous : machine.purgedTerms().at(nextIndex - 1);
     }
 }

@@ -93,21 +93,33 @@ final class RaftServerCalls implements RaftServerRpc {
     @Override
     public void handleException(RaftPeerId serverId, Exception e, boolean reconnect) {}
 
-    /** Sends entries to a follower. The future completes on the network's thread. Faults: IOException. */
-    CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request) {
+    /**
+     * Sends entries to a follower. The future completes on the network's thread. Faults: IOException.
+     *
+     * @param connects whether the calling thread may wait for a new connection
+     */
+    CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request, boolean connects) {
         return call(
-                RaftCall.APPEND, request.getServerRequest(), request.toByteArray(), AppendEntriesReplyProto::parseFrom);
+                RaftCall.APPEND,
+                request.getServerRequest(),
+                request.toByteArray(),
+                AppendEntriesReplyProto::parseFrom,
+                connects);
     }
 
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) throws IOException {
-        return await(append(request));
+        return await(append(request, true));
     }
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         return await(call(
-                RaftCall.VOTE, request.getServerRequest(), request.toByteArray(), RequestVoteReplyProto::parseFrom));
+                RaftCall.VOTE,
+                request.getServerRequest(),
+                request.toByteArray(),
+                RequestVoteReplyProto::parseFrom,
+                true));
     }
 
     @Override
@@ -117,7 +129,8 @@ final class RaftServerCalls implements RaftServerRpc {
                 RaftCall.STAND,
                 request.getServerRequest(),
                 request.toByteArray(),
-                StartLeaderElectionReplyProto::parseFrom));
+                StartLeaderElectionReplyProto::parseFrom,
+                true));
     }
 
     @Override
@@ -126,14 +139,16 @@ final class RaftServerCalls implements RaftServerRpc {
                 RaftCall.SNAPSHOT,
                 request.getServerRequest(),
                 request.toByteArray(),
-                InstallSnapshotReplyProto::parseFrom));
+                InstallSnapshotReplyProto::parseFrom,
+                true));
     }
 
     private interface Parser<A> {
         A parse(ByteBuffer answer) throws IOException;
     }
 
-    private <A> CompletableFuture<A> call(RaftCall what, RaftRpcRequestProto header, byte[] request, Parser<A> parser) {
+    private <A> CompletableFuture<A> call(
+            RaftCall what, RaftRpcRequestProto header, byte[] request, Parser<A> parser, boolean connects) {
         RaftPeerId to = RaftPeerId.valueOf(header.getReplyId());
         InetSocketAddress address = peers.get(to);
         CallTransport open = calls;
@@ -145,7 +160,8 @@ final class RaftServerCalls implements RaftServerRpc {
                         address.getHostString(),
                         address.getPort(),
                         what.number,
-                        request)
+                        request,
+                        connects)
                 .thenCompose(answer -> {
                     try {
                         return CompletableFuture.completedFuture(parser.parse(answer));

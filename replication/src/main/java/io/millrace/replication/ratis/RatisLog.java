@@ -117,7 +117,7 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         this.retainedForCopies = new RetainedLog(config.retained().forCopies());
         this.proposals = new Proposals<>(name);
         this.leadership = new LeadershipView(name, group.machine()::onLeadership);
-        this.payloads = new ShardPayloads(group.shard(), group.shardLog(), group.machine()::payload);
+        this.payloads = new ShardPayloads(group.shard(), group.shardLog(), group.machine()::payload, nanos);
         payloads.members(this);
         port.starting(
                 groupId, peerId, cause -> failStop.fail(name + ": failed to store the Raft term and vote", cause));
@@ -137,7 +137,8 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
                 failStop,
                 this::quarantine,
                 () -> closing,
-                behind);
+                behind,
+                nanos);
     }
 
     ShardStateMachine<R> stateMachine() {

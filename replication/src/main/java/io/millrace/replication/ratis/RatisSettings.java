@@ -71,12 +71,10 @@ final class RatisSettings {
     }
 
     private static void payload(RaftProperties properties) {
-        // The log writer waits for the payload before it forces the header.
-        RaftServerConfigKeys.Log.StateMachineData.setSync(properties, true);
-        RaftServerConfigKeys.Log.StateMachineData.setSyncTimeout(properties, seconds(5));
-        // The default, -1, waits indefinitely.
-        RaftServerConfigKeys.Log.StateMachineData.setSyncTimeoutRetry(properties, 5);
-        // The token of a payload stays in the cached entry, so that replication needs no read.
+        // The log writer waits for the fsync of the payload after its own, instead of before, so that both can run at
+        // once. It acknowledges only after both.
+        RaftServerConfigKeys.Log.StateMachineData.setSync(properties, false);
+        // Ratis' cache keeps entries without their payload.
         RaftServerConfigKeys.Log.StateMachineData.setCachingEnabled(properties, true);
     }
 

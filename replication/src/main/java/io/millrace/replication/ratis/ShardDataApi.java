@@ -7,10 +7,16 @@ import io.millrace.replication.ratis.Proposals.Pending;
 import io.millrace.replication.ratis.recovery.DirectoryForce;
 import io.millrace.replication.ratis.recovery.EntryEnvelope;
 import io.millrace.storage.FailStop;
+import io.millrace.storage.StorageException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.statemachine.StateMachine;
@@ -21,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the payloads of a shard's Raft log, outside that log. Ratis calls {@link #write} in log order under the log's
- * lock. It calls {@link #flush} on its log writer before it forces the headers, and {@link #truncate} under the lock
+ * lock. It calls {@link #flush} on its log writer, then forces the headers, and then waits for the flush. It calls {@link #truncate} under the lock
  * again. This class overrides every method, because the defaults do nothing and report success.
  *
  * <p>Failure is final: a payload that cannot be written or forced stops the node. Otherwise Ratis would continue to
@@ -46,7 +52,7 @@ record ShardDataApi(
     /**
      * Copies the payload of an entry into the tail of the shard log. On the leader the payload comes from the pending
      * proposal. It is copied at once, and sent to the other replicas. On a follower the future completes when the
-     * payload has arrived. Ratis' log writer waits for the future before it writes the header.
+     * payload has arrived.
      */
     @Override
     public CompletableFuture<?> write(LogEntryProto entry, @Nullable TransactionContext context) {
@@ -81,12 +87,63 @@ record ShardDataApi(
         if (exchange == null) {
             throw new IllegalStateException("entry " + entry.getIndex() + " has no matching proposal");
         }
-        EntryEnvelope envelope = EntryEnvelope.decode(
-                entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
-        return envelope.hasPayload()
-                ? exchange.expect(
-                        payloads, entry.getTerm(), entry.getIndex(), envelope.payloadLength(), envelope.payloadCrc())
-                : DONE;
+        EntryEnvelope envelope = envelope(entry);
+        if (!envelope.hasPayload()) {
+            return DONE;
+        }
+        ByteString data = entry.getStateMachineLogEntry().getStateMachineEntry().getStateMachineData();
+        return exchange.expect(
+                payloads,
+                entry.getTerm(),
+                entry.getIndex(),
+                envelope.payloadLength(),
+                envelope.payloadCrc(),
+                data.equals(TOKEN) ? null : data.asReadOnlyByteBuffer());
+    }
+
+    private static EntryEnvelope envelope(LogEntryProto entry) {
+        return EntryEnvelope.decode(entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
+    }
+
+    /**
+     * Replaces the placeholders of an append request with small payloads. The request ends after the entry at which
+     * they reach {@code maxBytes}. Ratis would attach what {@link #read} returns, but without counting its size.
+     */
+    AppendEntriesRequestProto withPayloads(AppendEntriesRequestProto request, long maxBytes) {
+        List<LogEntryProto> entries = new ArrayList<>();
+        long bytes = 0;
+        for (LogEntryProto entry : request.getEntriesList()) {
+            byte[] payload = attachment(entry);
+            if (payload == null) {
+                entries.add(entry);
+                continue;
+            }
+            StateMachineEntryProto.Builder data =
+                    StateMachineEntryProto.newBuilder().setStateMachineData(UnsafeByteOperations.unsafeWrap(payload));
+            entries.add(entry.toBuilder()
+                    .setStateMachineLogEntry(
+                            entry.getStateMachineLogEntry().toBuilder().setStateMachineEntry(data))
+                    .build());
+            bytes += payload.length;
+            if (bytes >= maxBytes) {
+                break;
+            }
+        }
+        return bytes == 0
+                ? request
+                : request.toBuilder().clearEntries().addAllEntries(entries).build();
+    }
+
+    private byte @Nullable [] attachment(LogEntryProto entry) {
+        if (exchange == null || !entry.hasStateMachineLogEntry()) {
+            return null;
+        }
+        try {
+            int length = envelope(entry).payloadLength();
+            return length == 0 ? null : exchange.attachment(payloads, entry.getTerm(), entry.getIndex(), length);
+        } catch (StorageException e) {
+            return null; // the shard log is closed; the follower pulls the payload from another replica
+        }
     }
 
     @Override
@@ -94,16 +151,25 @@ record ShardDataApi(
         return write(entry, null);
     }
 
-    /** Forces every payload written so far. Ratis forces the headers after this. */
+    /** Forces the payloads up to an entry. Ratis counts the entry as durable when the future and its own fsync have completed. */
     @Override
     public CompletableFuture<Void> flush(long logIndex) {
         try {
-            payloads.flush();
             directory.forceWhenChanged();
-            return DONE;
         } catch (Throwable e) {
-            return failed("fsync payloads up to entry " + logIndex, e);
+            return failed("fsync the directory of the Raft log", e);
         }
+        try {
+            return payloads.flush(logIndex).exceptionallyCompose(e -> failedFlush(logIndex, e));
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e); // a payload is missing; Ratis reports a failed log
+        } catch (Throwable e) {
+            return failedFlush(logIndex, e);
+        }
+    }
+
+    private CompletableFuture<Void> failedFlush(long logIndex, Throwable cause) {
+        return failed("fsync payloads up to entry " + logIndex, cause);
     }
 
     /** @param logIndex the first index that is removed (Ratis' documentation says the last one that is kept) */
@@ -122,8 +188,8 @@ record ShardDataApi(
     }
 
     /**
-     * Returns the placeholder. It never fails, because Ratis treats a failed read as a failed log. The payload itself
-     * is not sent this way.
+     * Returns the placeholder. It never fails, because Ratis treats a failed read as a failed log. See
+     * {@link #withPayloads}.
      */
     @Override
     public CompletableFuture<ByteString> read(LogEntryProto entry) {

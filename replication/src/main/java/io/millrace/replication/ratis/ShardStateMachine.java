@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -67,6 +68,7 @@ final class ShardStateMachine<R>
     private final Consumer<Throwable> quarantine;
     private final BooleanSupplier closing;
     private final Runnable behind;
+    private final ApplyRuns runs;
     private final PurgedTerms purgedTerms = new PurgedTerms();
 
     private volatile long appliedPayloadBytes; // only the apply thread writes it
@@ -90,7 +92,8 @@ final class ShardStateMachine<R>
             FailStop failStop,
             Consumer<Throwable> quarantine,
             BooleanSupplier closing,
-            Runnable behind) {
+            Runnable behind,
+            LongSupplier nanos) {
         this.name = name;
         this.self = self;
         this.shardLog = group.shardLog();
@@ -103,6 +106,7 @@ final class ShardStateMachine<R>
         this.quarantine = quarantine;
         this.closing = closing;
         this.behind = behind;
+        this.runs = new ApplyRuns(nanos);
         AppliedMark mark = machine.applied();
         this.applied =
                 mark.raftIndex() < 0 ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(mark.term(), mark.raftIndex());
@@ -193,6 +197,7 @@ final class ShardStateMachine<R>
         LogEntryProto entry = transaction.getLogEntry();
         try {
             if (!isBroken) {
+                awaitRun(entry.getIndex());
                 apply(entry);
             }
         } catch (RuntimeException e) {
@@ -204,6 +209,13 @@ final class ShardStateMachine<R>
             throw e;
         }
         return CompletableFuture.completedFuture(Message.EMPTY);
+    }
+
+    private void awaitRun(long index) {
+        RaftServer.Division attached = division;
+        if (attached != null && attached.getInfo().isFollower() && !isAwaitedOnFollowers()) {
+            runs.before(index, attached.getRaftLog()::getLastCommittedIndex);
+        }
     }
 
     /**
@@ -294,6 +306,7 @@ final class ShardStateMachine<R>
 
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId groupMemberId, @Nullable RaftPeerId newLeaderId) {
+        runs.resume();
         RaftServer.Division attached = division;
         if (attached != null) {
             leadership.elected(
@@ -393,7 +406,7 @@ final class ShardStateMachine<R>
     // The rest of the interface
 
     @Override
-    public DataApi data() {
+    public ShardDataApi data() {
         return data;
     }
 

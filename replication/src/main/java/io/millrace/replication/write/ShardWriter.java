@@ -21,6 +21,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,8 +43,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>When the term changes, the state of entries in flight is discarded, and offsets continue from the applied state.
  *
- * <p>{@link #submit} and {@link #stop} may be called by any thread. Futures complete on the writer's thread, so
- * callbacks on them must be short.
+ * <p>{@link #submit} and {@link #stop} may be called by any thread. Futures complete on the writer's thread or,
+ * while that waits, on the apply thread. Callbacks on them must be short.
  */
 public final class ShardWriter {
     private static final Logger log = LoggerFactory.getLogger(ShardWriter.class);
@@ -62,7 +63,10 @@ public final class ShardWriter {
     private final WriteQueue queue;
     private final Thread thread;
 
-    // Used only by the writer thread:
+    /** Held by the writer's thread except while it waits, and after it has ended. Other threads never wait for it. */
+    private final ReentrantLock turn = new ReentrantLock();
+
+    // Owned by the thread that has the turn:
     private final AppliedReads applied;
     private final EntryAssembler assembler;
     private final ProposalPace pace;
@@ -76,6 +80,9 @@ public final class ShardWriter {
 
     private long pauseNanos;
     private boolean pausing;
+
+    /** Whether the writer waits for nothing but the next request. */
+    private boolean isIdle;
 
     private volatile int entriesInFlight;
 
@@ -167,6 +174,7 @@ public final class ShardWriter {
     }
 
     private void run() {
+        turn.lock();
         try {
             while (true) {
                 queue.takeTasks().forEach(Runnable::run);
@@ -182,6 +190,17 @@ public final class ShardWriter {
             abandon("the shard's writer thread was interrupted", e);
         } catch (RuntimeException | Error e) {
             abandon("the shard's writer thread failed", e);
+        }
+    }
+
+    /** Waits as {@link WriteQueue#await} does. The state may change meanwhile, so the step must end after the call. */
+    private void await(long enoughBytes, long maxNanos) throws InterruptedException {
+        isIdle = enoughBytes == 0;
+        turn.unlock();
+        try {
+            queue.await(enoughBytes, maxNanos);
+        } finally {
+            turn.lock();
         }
     }
 
@@ -201,7 +220,7 @@ public final class ShardWriter {
         if (inFlight.isEmpty() && orphans == 0) {
             return true;
         }
-        queue.await(Long.MAX_VALUE, FOREVER);
+        await(Long.MAX_VALUE, FOREVER);
         return false;
     }
 
@@ -226,14 +245,14 @@ public final class ShardWriter {
         Leadership leadership = machine.leadership();
         if (leadership.role() == Leadership.Role.ELECTED) {
             // This replica is about to lead. Redirected clients would wait, and then return here.
-            queue.await(Long.MAX_VALUE, FOREVER);
+            await(Long.MAX_VALUE, FOREVER);
             return;
         }
         if (!leadership.leading()) {
             requeueRefused();
             Fault fault = notLeading(leadership);
             queue.drain().forEach(request -> request.fail(fault));
-            queue.await(0, FOREVER);
+            await(0, FOREVER);
             return;
         }
         if (leadership.term() != term) {
@@ -244,18 +263,18 @@ public final class ShardWriter {
         }
         if (pausing) {
             pausing = false; // any event that wakes the writer ends the pause early, which is harmless
-            queue.await(Long.MAX_VALUE, pauseNanos);
+            await(Long.MAX_VALUE, pauseNanos);
             return;
         }
         if (inFlight.size() >= config.entriesInFlight()) {
-            queue.await(Long.MAX_VALUE, FOREVER);
+            await(Long.MAX_VALUE, FOREVER);
             return;
         }
         if (queue.size() == 0) {
             if (inFlight.isEmpty()) {
                 pace.calm();
             }
-            queue.await(0, FOREVER);
+            await(0, FOREVER);
             return;
         }
         if (!awaitMore()) {
@@ -276,7 +295,7 @@ public final class ShardWriter {
         if (left <= 0) {
             return false;
         }
-        queue.await(enough, left);
+        await(enough, left);
         return true;
     }
 
@@ -310,11 +329,11 @@ public final class ShardWriter {
      */
     private boolean recover() throws InterruptedException {
         if (!inFlight.isEmpty()) {
-            queue.await(Long.MAX_VALUE, FOREVER);
+            await(Long.MAX_VALUE, FOREVER);
             return false;
         }
         if (lastEntered >= 0 && !machine.appliedEntries().contains(term, lastEntered)) {
-            queue.await(Long.MAX_VALUE, POLL_NANOS);
+            await(Long.MAX_VALUE, POLL_NANOS);
             return false;
         }
         requeueRefused();
@@ -351,7 +370,7 @@ public final class ShardWriter {
         }
         if (entry.isEmpty()) {
             if (blocked) {
-                queue.await(Long.MAX_VALUE, FOREVER);
+                await(Long.MAX_VALUE, FOREVER);
             }
             return;
         }
@@ -368,11 +387,43 @@ public final class ShardWriter {
             outcome = CompletableFuture.failedFuture(e);
         }
         long proposedTerm = term;
-        var unused = outcome.whenComplete(
-                (result, failure) -> queue.addTask(() -> settle(entry, proposedTerm, number, result, failure)));
+        var unused = outcome.whenComplete((result, failure) -> {
+            Runnable settlement = () -> settle(entry, proposedTerm, number, result, failure);
+            if (result == null || !settleHere(settlement)) {
+                queue.addTask(settlement);
+            }
+        });
     }
 
-    /** Handles the outcome of an entry. The outcome arrives on any thread; this method runs on the writer's. */
+    /**
+     * Settles an applied entry on the apply thread, which saves a thread switch before the response. Returns false if
+     * the writer's thread is busy, or has yet to settle an earlier entry.
+     */
+    private boolean settleHere(Runnable settlement) {
+        if (turn.isHeldByCurrentThread() || !turn.tryLock()) {
+            return false;
+        }
+        try {
+            if (queue.hasTasks()) {
+                return false;
+            }
+            settlement.run();
+            if (!isIdle) {
+                queue.poke();
+            } else if (inFlight.isEmpty() && queue.size() == 0) {
+                pace.calm();
+            }
+        } catch (RuntimeException | Error e) {
+            queue.addTask(() -> {
+                throw e; // ends the writer, as if it had failed on its own thread
+            });
+        } finally {
+            turn.unlock();
+        }
+        return true;
+    }
+
+    /** Handles the outcome of an entry. */
     private void settle(
             EntryDraft entry,
             long proposedTerm,

@@ -1,5 +1,6 @@
 package io.millrace.replication.write;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -41,6 +42,10 @@ final class WriteQueue implements EntryAssembler.Requests {
     @GuardedBy("lock")
     private @Nullable Long earliestDeadline;
 
+    /** The size of the queue at which a new request wakes the writer. */
+    @GuardedBy("lock")
+    private long awaitedBytes;
+
     @GuardedBy("lock")
     private boolean poked;
 
@@ -70,8 +75,9 @@ final class WriteQueue implements EntryAssembler.Requests {
             }
             requests.addLast(request);
             bytes += size;
-            noteDeadline(request);
-            news.signal();
+            if (noteDeadline(request) || bytes >= awaitedBytes) {
+                news.signal();
+            }
             return null;
         } finally {
             lock.unlock();
@@ -96,12 +102,16 @@ final class WriteQueue implements EntryAssembler.Requests {
                 new Fault.LimitHit(limit, most, actual));
     }
 
+    /** Returns whether the request has the earliest deadline. */
+    @CanIgnoreReturnValue
     @GuardedBy("lock")
-    private void noteDeadline(WriteRequest request) {
+    private boolean noteDeadline(WriteRequest request) {
         Long earliest = earliestDeadline;
-        if (earliest == null || request.deadlineNanos() - earliest < 0) {
+        boolean isEarliest = earliest == null || request.deadlineNanos() - earliest < 0;
+        if (isEarliest) {
             earliestDeadline = request.deadlineNanos();
         }
+        return isEarliest;
     }
 
     @Override
@@ -184,6 +194,15 @@ final class WriteQueue implements EntryAssembler.Requests {
         }
     }
 
+    boolean hasTasks() {
+        lock.lock();
+        try {
+            return !tasks.isEmpty();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     List<Runnable> takeTasks() {
         lock.lock();
         try {
@@ -216,6 +235,7 @@ final class WriteQueue implements EntryAssembler.Requests {
     void await(long enoughBytes, long maxNanos) throws InterruptedException {
         lock.lock();
         try {
+            awaitedBytes = enoughBytes;
             long left = maxNanos;
             while (left > 0 && tasks.isEmpty() && !poked && (requests.isEmpty() || bytes < enoughBytes)) {
                 Long earliest = earliestDeadline;

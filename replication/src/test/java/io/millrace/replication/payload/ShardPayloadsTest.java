@@ -1,18 +1,26 @@
 package io.millrace.replication.payload;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.replication.peer.payload.PayloadId;
 import io.millrace.replication.peer.payload.ReceivedPayload;
+import io.millrace.replication.ratis.FileShardLog;
+import io.millrace.storage.Checksums;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.storage.log.ShardLogs;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,11 +52,11 @@ class ShardPayloadsTest {
                     throw new AssertionError(what, cause);
                 },
                 LogPosition.START)) {
-            ShardPayloads payloads = new ShardPayloads(1, log, (term, index) -> null);
+            ShardPayloads payloads = new ShardPayloads(1, log, (term, index) -> null, System::nanoTime);
             assertThat(payloads.isHeldUp(100 * SECOND)).isFalse();
 
             PayloadId first = new PayloadId(1, 3, 7);
-            CompletableFuture<Void> written = payloads.expect(first, 100, (int) crc.getValue(), 100 * SECOND);
+            CompletableFuture<Void> written = payloads.expect(first, 100, (int) crc.getValue(), null, 100 * SECOND);
             assertThat(payloads.isHeldUp(100 * SECOND + SECOND / 2))
                     .as("it is on its way")
                     .isFalse();
@@ -57,6 +65,85 @@ class ShardPayloadsTest {
             payloads.arrived(new Received(first, (int) crc.getValue(), bytes), 103 * SECOND);
             assertThat(written).isCompleted();
             assertThat(payloads.isHeldUp(110 * SECOND)).isFalse();
+        }
+    }
+
+    private static final ByteBuffer BYTES =
+            ByteBuffer.wrap(new byte[] {1, 2, 3, 4}).asReadOnlyBuffer();
+    private static final int CRC = Checksums.crc32c(BYTES.duplicate());
+
+    private static PayloadId id(long raftIndex) {
+        return new PayloadId(1, 3, raftIndex);
+    }
+
+    private static ShardPayloads payloads(FileShardLog log) {
+        return new ShardPayloads(1, log, (term, index) -> null, System::nanoTime);
+    }
+
+    /** Starts a flush on another thread, and returns when that waits for a payload. */
+    private static FutureTask<Void> blockedFlush(ShardPayloads payloads, long raftIndex) {
+        FutureTask<Void> flush =
+                new FutureTask<>(() -> payloads.flush(raftIndex).get());
+        Thread writer = new Thread(flush);
+        writer.start();
+        await().until(() -> writer.getState() == Thread.State.TIMED_WAITING);
+        return flush;
+    }
+
+    @Test
+    void anAttachedPayloadWithAWrongChecksumIsReplacedByAPulledOne(@TempDir Path directory) {
+        try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
+            ShardPayloads payloads = payloads(log);
+            ByteBuffer damaged = ByteBuffer.wrap(new byte[] {1, 2, 3, 5});
+            CompletableFuture<Void> written = payloads.expect(id(7), 4, CRC, AttachedPayload.of(id(7), damaged), 0);
+            assertThat(written).isNotDone();
+            assertThat(log.find(3, 7)).isNull();
+
+            payloads.arrived(new Received(id(7), CRC, BYTES), 0);
+            assertThat(written).isCompleted();
+        }
+    }
+
+    @Test
+    void aFlushWaitsForEveryPayloadUpToItsEntry(@TempDir Path directory) throws Exception {
+        try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
+            ShardPayloads payloads = payloads(log);
+            var unused = List.of(
+                    payloads.expect(id(7), 4, CRC, null, 0),
+                    payloads.expect(id(8), 4, CRC, AttachedPayload.of(id(8), BYTES), 0));
+            assertThat(payloads.flush(6)).isCompleted();
+            FutureTask<Void> flush = blockedFlush(payloads, 8);
+
+            // The truncation ends the wait for entry 8, but not that for entry 7.
+            payloads.truncate(8);
+            assertThatThrownBy(() -> flush.get(100, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+            payloads.arrived(new Received(id(7), CRC, BYTES), 0);
+            flush.get(20, TimeUnit.SECONDS);
+            assertThat(log.find(3, 7)).isNotNull();
+        }
+    }
+
+    @Test
+    void noFlushSucceedsAfterClosingHasAbandonedAPayload(@TempDir Path directory) {
+        try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
+            ShardPayloads payloads = payloads(log);
+            var unused = payloads.expect(id(7), 4, CRC, null, 0);
+            FutureTask<Void> flush = blockedFlush(payloads, 7);
+            payloads.close();
+            assertThatThrownBy(() -> flush.get(20, TimeUnit.SECONDS)).hasCauseInstanceOf(IOException.class);
+            assertThatThrownBy(() -> payloads.flush(7)).isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void noFlushSucceedsForAnEntryThatArrivedAfterClosing(@TempDir Path directory) throws IOException {
+        try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
+            ShardPayloads payloads = payloads(log);
+            payloads.close();
+            assertThat(payloads.flush(6)).isCompleted();
+            assertThat(payloads.expect(id(7), 4, CRC, AttachedPayload.of(id(7), BYTES), 0))
+                    .isCompletedExceptionally();
+            assertThatThrownBy(() -> payloads.flush(7)).isInstanceOf(IOException.class);
         }
     }
 }

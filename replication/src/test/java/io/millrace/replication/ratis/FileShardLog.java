@@ -31,6 +31,9 @@ public final class FileShardLog implements FrameLog, AutoCloseable {
     private long lastIndex = -1;
     private int end;
 
+    /** Whether {@link #lend} succeeds. */
+    volatile boolean isInMemory;
+
     FileShardLog(Path file, Consumer<String> observer) throws IOException {
         this.observer = observer;
         channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -155,7 +158,12 @@ public final class FileShardLog implements FrameLog, AutoCloseable {
 
     @Override
     public @Nullable LentBytes lend(Extent extent) {
-        return null; // nothing is in memory
+        if (!isInMemory) {
+            return null;
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(extent.length());
+        read(extent, 0, bytes);
+        return new LentBytes(List.of(bytes.flip()), () -> {});
     }
 
     @Override

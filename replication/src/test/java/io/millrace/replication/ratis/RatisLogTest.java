@@ -11,15 +11,21 @@ import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.LogEnd;
 import io.millrace.testing.FullStage;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -184,7 +190,7 @@ class RatisLogTest {
     private record Seen(String what, long index, long raftFlushed) {}
 
     @Test
-    void forcesThePayloadThenTheHeaderThenCompletes() throws Exception {
+    void forcesThePayloadAndTheHeaderBeforeItCompletes() throws Exception {
         List<Seen> seen = new CopyOnWriteArrayList<>();
         RatisLog<?>[] log = new RatisLog<?>[1];
         long[] appended = {-1};
@@ -208,7 +214,7 @@ class RatisLogTest {
         for (Seen completion : completions) {
             assertThat(completion.raftFlushed()).isGreaterThanOrEqualTo(completion.index());
             assertThat(seen.subList(0, seen.indexOf(completion)))
-                    .as("payload of %s forced before its header", completion)
+                    .as("payload of %s forced before Raft counts the entry as durable", completion)
                     .anyMatch(each -> each.what().equals("flush")
                             && each.index() == completion.index()
                             && each.raftFlushed() < completion.index());
@@ -230,6 +236,59 @@ class RatisLogTest {
             assertThat(shard.applied()).isEqualTo(names(0, 1));
             assertThat(lost.isDone() && !lost.isCompletedExceptionally()).isFalse();
             failing[0] = false;
+        }
+    }
+
+    /** A disk whose fsync of payloads takes 5 ms, and then does what the test says. */
+    private static Consumer<String> slowDisk(AtomicReference<Runnable> onSecondThread) {
+        return call -> {
+            if (call.equals("flush")) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+                if (Thread.currentThread().getName().endsWith("-fsync")) {
+                    Objects.requireNonNull(onSecondThread.get()).run();
+                }
+            }
+        };
+    }
+
+    @Test
+    void onASlowDiskWritesTheHeaderDuringTheFsyncOfThePayloadAndCompletesAfterBoth() throws Exception {
+        AtomicReference<Runnable> onSecondThread = new AtomicReference<>(() -> {});
+        CompletableFuture<Void> disk = new CompletableFuture<>();
+        try (TestShard shard = TestShard.open(directory, slowDisk(onSecondThread))) {
+            long last = -1;
+            for (int i = 0; i < 20; i++) {
+                last = index(shard.propose("e" + i, 100));
+            }
+            onSecondThread.set(disk::join);
+            CompletableFuture<Long> held = shard.propose("held-entry", 100);
+            Path segment = TestShard.segments(directory, 0).resolve("log_inprogress_0");
+            try {
+                await().until(() ->
+                        Files.readString(segment, StandardCharsets.ISO_8859_1).contains("held-entry"));
+                assertThatThrownBy(() -> held.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+                assertThat(((RatisLog<?>) shard.log()).flushedIndex()).isEqualTo(last);
+            } finally {
+                disk.complete(null);
+            }
+            assertThat(index(held)).isEqualTo(last + 1);
+        }
+    }
+
+    @Test
+    void stopsTheNodeWhenTheSecondThreadCannotForceAPayload() throws Exception {
+        AtomicReference<Runnable> onSecondThread = new AtomicReference<>(() -> {});
+        try (TestShard shard = TestShard.open(directory, slowDisk(onSecondThread))) {
+            for (int i = 0; i < 20; i++) {
+                index(shard.propose("e" + i, 100));
+            }
+            onSecondThread.set(() -> {
+                throw new IllegalStateException("the disk is gone");
+            });
+            CompletableFuture<Long> lost = shard.propose("lost", 100);
+            await().untilAsserted(() -> assertThat(shard.failStops).isNotEmpty());
+            assertThat(shard.applied()).isEqualTo(names(0, 20));
+            assertThat(lost.isDone() && !lost.isCompletedExceptionally()).isFalse();
         }
     }
 

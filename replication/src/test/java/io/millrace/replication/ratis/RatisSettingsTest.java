@@ -37,9 +37,8 @@ class RatisSettingsTest {
         assertThat(Log.unsafeFlushEnabled(properties)).isFalse();
         assertThat(Log.appendEntriesComposeEnabled(properties)).isTrue();
         assertThat(Log.useMemory(properties)).isFalse();
-        assertThat(Log.StateMachineData.sync(properties)).isTrue();
-        assertThat(millis(Log.StateMachineData.syncTimeout(properties))).isEqualTo(5_000);
-        assertThat(Log.StateMachineData.syncTimeoutRetry(properties)).isEqualTo(5);
+        // Safe only without the asynchronous flush, which would not wait for the payload.
+        assertThat(Log.StateMachineData.sync(properties)).isFalse();
         assertThat(Log.StateMachineData.cachingEnabled(properties)).isTrue();
         assertThat(Log.corruptionPolicy(properties)).isEqualTo(Log.CorruptionPolicy.EXCEPTION);
     }

@@ -36,7 +36,7 @@ class ShardDataApiTest {
         });
         data = new ShardDataApi(
                 "shard/0",
-                new ShardPayloads(0, shardLog, (term, index) -> null),
+                new ShardPayloads(0, shardLog, (term, index) -> null, System::nanoTime),
                 null,
                 new DirectoryForce(directory),
                 new EntrySequence(),

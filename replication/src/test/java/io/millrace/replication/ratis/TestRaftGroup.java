@@ -34,6 +34,9 @@ public final class TestRaftGroup implements AutoCloseable {
     final AtomicInteger reopened = new AtomicInteger();
     final Map<Integer, AtomicInteger> behind = new ConcurrentHashMap<>();
 
+    /** Whether small payloads travel in append requests. */
+    volatile boolean attaches;
+
     private final Path directory;
     private final List<RaftVoter> voters = new ArrayList<>();
     private final Map<Integer, Node> nodes = new TreeMap<>();
@@ -76,6 +79,7 @@ public final class TestRaftGroup implements AutoCloseable {
                         @Override
                         public void died(int broker) {}
                     },
+                    () -> attaches,
                     System::nanoTime);
             streams = new LocalStreams(net, id);
             exchange.attach(streams);

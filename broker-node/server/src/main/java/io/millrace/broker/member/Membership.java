@@ -147,7 +147,8 @@ public final class Membership implements AutoCloseable {
                     broker -> logEnds(peers, broker, nanos),
                     new FullDisks(nanos),
                     new WallClocks(nanos));
-            PayloadExchange exchange = new PayloadExchange(heard, nanos);
+            PayloadExchange exchange =
+                    new PayloadExchange(heard, () -> view.image().formats() >= Formats.THIRD, nanos);
             streams = streams(config, directory, exchange, tls);
             exchange.attach(streams);
             Membership membership = new Membership(

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes a shard's Raft log and shard log consistent, before Ratis reads the Raft log. It truncates a torn last header.
  * It also truncates the Raft log at the first entry above the applied index whose payload is not in the shard log.
- * Neither entry was acknowledged, because payload and header are forced in this order before an acknowledgement. Any
+ * Neither entry was acknowledged, because both payload and header are forced before an acknowledgement. Any
  * other inconsistency quarantines the shard.
  *
  * <p>Used once, by one thread, with exclusive access to the directory. Idempotent: the next start completes a recovery
@@ -233,7 +233,7 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
                             throw corrupt("the payload of entry " + index + " is missing and the shard log is corrupt;"
                                     + " the entry may have been acknowledged");
                         }
-                        log.error(
+                        log.warn(
                                 "{}: truncating the Raft log at entry {} of term {} ({} entries removed) because its payload is {}. "
                                         + "The entry was not acknowledged, unless the shard log was corrupted afterwards",
                                 name,
