@@ -1,208 +1,140 @@
 #!/usr/bin/env python3
-"""Measures Millrace beside Apache Kafka and RabbitMQ, and prints the table of docs/reference/performance.md.
+"""Measures Millrace beside Apache Kafka and RabbitMQ, and prints the tables of docs/reference/performance.md.
 
-Each system runs as three brokers on loopback, with its default settings. The systems take turns in short rounds, and
-each figure is the median of its rounds. Needs Linux, a JDK and 30 GB of disk in MR_BENCH_HOME (default: a temporary
-folder). The rows with RabbitMQ need the package rabbitmq-server.
+Each system runs on loopback, with its default settings. After their JVMs have compiled, the systems take turns in short
+rounds, and each figure is the median of its rounds. Progress and single turns go to standard error. MILLRACE_JAVA_OPTS
+applies to all builds of Millrace. Needs Linux, a JDK and 50 GB of disk in MR_BENCH_HOME (default: a temporary folder).
+The rows with RabbitMQ need the package rabbitmq-server, and --fsync-delay needs a C compiler.
 """
 
 import argparse
-import csv
 import os
-import shutil
-import statistics
-import subprocess
+import signal
 import sys
-import tempfile
-import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
-from functools import partial
+from collections.abc import Sequence
+from contextlib import ExitStack
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-HOME = Path(os.environ.setdefault("MR_BENCH_HOME", str(Path(tempfile.gettempdir(), "mrbench"))))
-JDK = f"{os.environ['JAVA_HOME']}/bin/" if "JAVA_HOME" in os.environ else ""
-CLASS_PATH = f"{HOME}/classes/compare:{HOME}/dist/millrace/lib/*"
+from comparison.clusters import Cluster, install_millrace, script, slow_fsync_library
+from comparison.loads import Load, Turn, load_generator
+from comparison.rounds import Rounds, log
+from comparison.rows import CLIENTS, FAILOVER, QUEUE, SETUPS, SMALL_WRITES, Row, Setup
+from comparison.tables import Table
 
-# The port of each system's first broker, by protocol. The other brokers have the next two.
-PORTS = {("millrace", "native"): 17071, ("millrace", "kafka"): 17571, ("millrace", "amqp"): 17671, ("kafka", "kafka"): 19092, ("rabbitmq", "amqp"): 15681}
-
-Figures = dict[str, float]
-Round = Callable[[int], Figures]
-"""Runs a workload for a number of seconds."""
+MAX_BUILDS = 8  # Each takes ten ports from ranges of a hundred.
+MAX_QUEUE_WARM_UP_SECONDS = 25
+QUICK_WARM_UP_SECONDS = 12
 
 
-@dataclass(frozen=True)
-class Workload:
-    name: str
-    client: str
-    rows: dict[str, str]
-    """The title of each row, by the name of its figure."""
+def parse_options() -> argparse.Namespace:
+    groups = list(dict.fromkeys(row.group for setup in SETUPS.values() for row in setup.rows))
+    limits = ", ".join(f"{name} {setup.max_warm_up_seconds}" for name, setup in SETUPS.items())
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--only", nargs="+", choices=groups, default=groups, help="measure these groups of rows only")
+    parser.add_argument("--setups", nargs="+", choices=list(SETUPS), default=list(SETUPS), help="three brokers, one broker, or three with TLS (default: all)")
+    parser.add_argument("--clients", nargs="+", choices=list(CLIENTS), default=list(CLIENTS), help="Millrace's clients (default: both)")
+    parser.add_argument("--alone", action="store_true", help="leave out Kafka and RabbitMQ")
+    parser.add_argument("--build", action="append", type=build, default=[], metavar="NAME=FOLDER", help="add a column for the jars of another checkout or release; repeatable")
+    parser.add_argument("--quick", action="store_true", help="compare builds in minutes: no optimising compiler, and other defaults (small writes, cluster, alone, short warm-up and turns)")
+    parser.add_argument("--fsync-delay", type=positive, metavar="MS", help="add this time to each fsync of all brokers")
+    parser.add_argument("--rounds", type=count, default=5, help="default: %(default)s")
+    parser.add_argument("--kills", type=count, default=3, help="rounds of the group failover (default: %(default)s)")
+    parser.add_argument("--seconds", type=positive, default=2, help="duration of a turn (default: %(default)s)")
+    parser.add_argument("--warm-up", type=positive, metavar="SECONDS", help=f"maximum time of the warm-up for each system (default: {limits})")
+    if parser.parse_args().quick:
+        parser.set_defaults(only=[row.group for row in SMALL_WRITES], setups=["cluster"], alone=True, seconds=1, warm_up=QUICK_WARM_UP_SECONDS)
+    options = parser.parse_args()
+    if len(options.build) > MAX_BUILDS:
+        parser.error(f"--build is allowed at most {MAX_BUILDS} times")
+    if not any(selected_rows(SETUPS[name], options) for name in options.setups):
+        parser.error("no row matches --only, --setups and --clients")
+    return options
 
 
-# A workload uses the topic of the previous one if it has the same client. With the client "native", Kafka gets "kafka-batches".
-STREAMS = (
-    Workload("produce", "kafka-batches", {"mb_per_s": "Produce, Kafka's client with 256 KiB batches, MB/s", "cpu": "CPU seconds of the brokers per GB"}),
-    Workload("replay", "kafka-batches", {"mb_per_s": "Replay, Kafka's client, MB/s"}),
-    Workload("produce", "native", {"mb_per_s": "Produce, each system's own client, MB/s"}),
-    Workload("replay", "native", {"mb_per_s": "Replay, each system's own client, MB/s"}),
-    Workload("produce", "kafka", {"mb_per_s": "Produce, Kafka's client with default settings, MB/s"}),
-    Workload("one-at-a-time", "kafka", {"median_ms": "One record at a time, median ms"}),
-    Workload("end-to-end", "kafka", {"median_ms": "End to end at 1,000 records/s, median ms", "p99_ms": "The same, 99th percentile"}),
-    Workload("failover", "kafka", {"pause_s": "Longest pause after `kill -9` of a leader, s"}),
-)
-QUEUES = Workload("queue", "amqp", {"rate": "Queue with ten consumers, messages/s", "median_ms": "Its median latency, ms"})
+def build(text: str) -> tuple[str, Path]:
+    name, folder = text.split("=", 1)
+    return name, Path(folder)
 
 
-def script(system: str, name: str, **environment: str) -> None:
-    command = HERE / system / name
-    subprocess.run([command], env={**os.environ, "KAFKA": "1", "AMQP": "1", **environment}, check=True, stdin=subprocess.DEVNULL, stdout=sys.stderr)
+def positive(text: str) -> float:
+    if not 0 < float(text) < float("inf"):
+        raise ValueError(text)
+    return float(text)
 
 
-@contextmanager
-def cluster(system: str) -> Iterator[None]:
-    try:
-        script(system, "up.sh")
-        yield
-    finally:
-        script(system, "down.sh")
-        shutil.rmtree(HOME / "data" / system, ignore_errors=True)
+def count(text: str) -> int:
+    return int(positive(str(int(text))))
 
 
-def addresses(system: str, protocol: str) -> list[str]:
-    return [f"127.0.0.1:{PORTS[system, protocol] + index}" for index in range(3)]
+def selected_rows(setup: Setup, options: argparse.Namespace) -> list[Row]:
+    return [row for row in setup.rows if row.group in options.only and row.client.partition("-")[0] in (*options.clients, "amqp")]
 
 
-def pid(system: str, broker: int) -> int:
-    return int((HOME / "run" / system / f"node{broker}.pid").read_text())
+def fill(table: Table, rounds: Rounds, number: int, seconds: float) -> None:
+    table.print_head()
+    for workload in dict.fromkeys(row.workload for row in table.rows):
+        table.print_rows(workload, rounds.measure([turn for turn in table.turns() if turn.workload == workload], number, seconds))
+    for warning in rounds.warnings:
+        print(f"\n{warning}", flush=True)
 
 
-def cpu_seconds(system: str) -> float:
-    fields = [Path(f"/proc/{pid(system, broker)}/stat").read_text().rpartition(")")[2].split() for broker in (1, 2, 3)]
-    return sum(int(each[11]) + int(each[12]) for each in fields) / os.sysconf("SC_CLK_TCK")
+def compare(setup: Setup, load: Load, preload: str, options: argparse.Namespace) -> None:
+    """Starts each cluster once, and prints the tables of a setup."""
+    rows = selected_rows(setup, options)
+    queue, failover = ([row for row in rows if row in kind] for kind in (QUEUE, FAILOVER))
+    streams = [row for row in rows if row not in queue + failover]
+    max_warm_up_seconds = options.warm_up or setup.max_warm_up_seconds
 
+    def cluster(title: str, system: str, number: int = 0) -> Cluster:
+        return Cluster(title, system, setup.brokers, setup.has_tls, preload, number)
 
-class Load:
-    """A client process with a topic of its own. See LoadMain."""
+    def start(stack: ExitStack, clusters: Sequence[Cluster]) -> None:
+        for each in clusters:
+            log(f"{setup.title}: starting {each.title}")
+            stack.enter_context(each.running())
 
-    def __init__(self, system: str, client: str) -> None:
-        self.system = system
-        self.log = HOME / "logs" / f"{system}-{client}.log"
-        kind = "kafka-batches" if (system, client) == ("kafka", "native") else client
-        bootstrap = ",".join(addresses(system, kind.partition("-")[0]))
-        java = [f"{JDK}java", "-Xms512m", "-Xmx512m", "-XX:+UseParallelGC", "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider"]
-        with self.log.open("w") as log:
-            command = [*java, "-cp", CLASS_PATH, "io.millrace.bench.compare.LoadMain", kind, bootstrap, client]
-            self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
-
-    def call(self, workload: str, number: int) -> Figures:
-        assert self.process.stdin and self.process.stdout
-        print(workload, number, file=self.process.stdin, flush=True)
-        answer = self.process.stdout.readline()
-        if not answer:
-            raise SystemExit(f"The workload {workload} failed on {self.system}:\n{self.log.read_text()}")
-        return {name: float(value) for name, _, value in (pair.partition("=") for pair in answer.split())}
-
-    def run(self, workload: str, seconds: int) -> Figures:
-        if workload == "failover":
-            return self.failover()
-        before = cpu_seconds(self.system)
-        figures = self.call(workload, seconds)
-        if workload == "produce":
-            figures["cpu"] = (cpu_seconds(self.system) - before) / figures["mb"] * 1000
-            # Otherwise the next system would wait for the disk while Kafka's page cache is written.
-            os.sync()
-        return figures
-
-    def failover(self) -> Figures:
-        leader = int(self.call("leader", 0)["broker"])
-        figures = self.call("kill", pid(self.system, leader))
-        script(self.system, "up.sh", ONLY=str(leader))
-        time.sleep(10)  # The restarted broker catches up.
-        return figures
-
-
-def perf_test(system: str, seconds: int, warm_up: int) -> Figures:
-    """One producer with 200 unconfirmed messages and ten consumers with a prefetch of 100 share a quorum queue."""
-    uris = ",".join(f"amqp://{address}" for address in addresses(system, "amqp"))
-    with tempfile.NamedTemporaryFile("r", encoding="utf-8") as output:
-        java = [f"{JDK}java", "-Xms512m", "-Xmx512m", "-cp", f"{HOME}/lib/rabbitmq/*", "com.rabbitmq.perf.PerfTest"]
-        clients = ["--uris", uris, "--producers", "1", "--consumers", "10", "--confirm", "200", "--qos", "100"]
-        messages = ["--queue", f"queue-{time.time_ns()}", "--quorum-queue", "--size", "1024", "--flag", "persistent"]
-        duration = ["--time", str(warm_up + seconds + 1), "--output-file", output.name]
-        subprocess.run([*java, *clients, *messages, *duration], check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=warm_up + seconds + 120)
-        with open(output.name, encoding="utf-8") as file:
-            rows = [row for row in csv.DictReader(file) if float(row["time (s)"]) > warm_up]
-    return {
-        "rate": statistics.mean(float(row["received (msg/s)"]) for row in rows),
-        "median_ms": statistics.median(float(row["median consumer latency (µs)"]) for row in rows) / 1000,
-    }
-
-
-def measure(workload: Workload, systems: dict[str, Round], options: argparse.Namespace) -> None:
-    """Prints the rows of a workload. The system that starts changes with each round."""
-    results: dict[str, list[Figures]] = {system: [] for system in systems}
-    for number in range(options.rounds):
-        for system in list(systems)[:: -1 if number % 2 else 1]:
-            results[system].append(systems[system](options.seconds))
-    for figure, title in workload.rows.items():
-        cells = [cell([each[figure] for each in results.get(system, [])]) for system in ("millrace", "kafka", "rabbitmq")]
-        print(f"| {title} | {' | '.join(cells)} |", flush=True)
-
-
-def cell(values: list[float]) -> str:
-    def text(value: float) -> str:
-        return f"{value:,.0f}" if value >= 20 else f"{value:.1f}" if value >= 1 else f"{value:.2f}"
-
-    return f"{text(statistics.median(values))} ({text(min(values))}–{text(max(values))})" if values else ""
-
-
-def compare_streams(workloads: Sequence[Workload], systems: list[str], options: argparse.Namespace) -> None:
-    for client in dict.fromkeys(workload.client for workload in workloads):
-        with ExitStack() as running:
-            loads = {system: Load(system, client) for system in systems}
-            for load in loads.values():
-                running.enter_context(load.process)
-                load.run("produce", options.warm_up)
-            for workload in (each for each in workloads if each.client == client):
-                if workload.name not in ("produce", "failover"):
-                    for load in loads.values():
-                        load.run(workload.name, options.warm_up)
-                measure(workload, {system: partial(load.run, workload.name) for system, load in loads.items()}, options)
+    builds = [cluster(name, "millrace", number) for number, name in enumerate(["Millrace", *(name for name, _ in options.build)])]
+    kafka = [cluster("Kafka", "kafka")] if (streams or failover) and not options.alone else []
+    rabbitmq = [] if options.alone else [cluster("RabbitMQ", "rabbitmq")]
+    with ExitStack() as running:
+        start(running, builds + kafka)
+        if streams:
+            table, rounds = Table(setup.title, streams, builds + kafka), Rounds(load, builds + kafka)
+            # Small requests reach the compilers' thresholds with little disk space, so they are part of every warm-up.
+            small = [Turn(each, "kafka", workload) for each in rounds.clusters for workload in ("one-at-a-time", "end-to-end")]
+            rounds.warm_up(list(dict.fromkeys(small + table.turns())), 1, max_warm_up_seconds)
+            fill(table, rounds, options.rounds, options.seconds)
+        if queue:
+            with ExitStack() as also_running:
+                start(also_running, rabbitmq)
+                table, rounds = Table(setup.title, queue, builds + rabbitmq), Rounds(load, builds + rabbitmq)
+                rounds.warm_up(table.turns(), 5, min(max_warm_up_seconds, MAX_QUEUE_WARM_UP_SECONDS))
+                fill(table, rounds, options.rounds, options.seconds)
+        if failover:  # This is last, because a restarted broker is cold.
+            fill(Table(setup.title, failover, builds + kafka), Rounds(load, builds + kafka), options.kills, options.seconds)
+        load.disconnect()
 
 
 def main() -> None:
-    names = list(dict.fromkeys(workload.name for workload in (*STREAMS, QUEUES)))
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", nargs="+", choices=names, default=names, help="run these workloads only")
-    parser.add_argument("--alone", action="store_true", help="measure Millrace only")
-    parser.add_argument("--rounds", type=int, default=3, help="default: %(default)s")
-    parser.add_argument("--seconds", type=int, default=4, help="duration of a round (default: %(default)s)")
-    parser.add_argument("--warm-up", type=int, default=12, help="seconds of each workload before it is measured (default: %(default)s)")
-    options = parser.parse_args()
-
+    options = parse_options()
+    signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))  # Stops the brokers too.
+    profile = os.environ.setdefault("MILLRACE_JVM_PROFILE", "trial" if options.quick else "service")
     script("millrace", "fetch.sh")
-    sources = sorted((HERE / "src/main/java/io/millrace/bench/compare").glob("*.java"))
-    subprocess.run([f"{JDK}javac", "-proc:none", "-d", HOME / "classes/compare", "-cp", CLASS_PATH, *sources], check=True)
-    print("| Workload | Millrace | Kafka | RabbitMQ |\n| --- | --- | --- | --- |", flush=True)
-    streams = [workload for workload in STREAMS if workload.name in options.only]
-    if streams:
-        systems = ["millrace"] if options.alone else ["millrace", "kafka"]
-        if not options.alone:
-            script("kafka", "fetch.sh")
-        with ExitStack() as running:
-            for system in systems:
-                running.enter_context(cluster(system))
-            compare_streams(streams, systems, options)
-    if QUEUES.name in options.only:
-        systems = ["millrace"] if options.alone else ["millrace", "rabbitmq"]
+    for number, (_, folder) in enumerate(options.build, 1):
+        install_millrace(number, folder)
+    if not options.alone:
+        script("kafka", "fetch.sh")
+    if "queue" in options.only:
         script("rabbitmq", "fetch.sh")
-        with ExitStack() as running:
-            for system in systems:
-                running.enter_context(cluster(system))
-            measure(QUEUES, {system: partial(perf_test, system, warm_up=options.warm_up) for system in systems}, options)
+    preload = slow_fsync_library(options.fsync_delay) if options.fsync_delay else ""
+    print(f"Millrace's JVM options: {profile} {os.environ.get('MILLRACE_JAVA_OPTS', '')}".rstrip())
+    if preload:
+        print(f"Each fsync takes {options.fsync_delay:g} ms longer.")
+    with load_generator(*(["-XX:TieredStopAtLevel=1"] if options.quick else [])) as load:
+        for name in options.setups:
+            if selected_rows(SETUPS[name], options):
+                compare(SETUPS[name], load, preload, options)
+    log("Done")
 
 
 if __name__ == "__main__":

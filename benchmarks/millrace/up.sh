@@ -1,6 +1,6 @@
 #!/bin/bash
 # Starts NODES (default 3) brokers with Millrace's defaults, as processes of their own: node i, broker id i, on client port 17070+i.
-# env: KEEP=1 keep old data   KAFKA=1 serve Kafka's clients too, on port 17570+i   AMQP=1 serve RabbitMQ's clients, on port 17670+i   TLS=1 with certificates, made in $MR_BENCH_HOME/certs   ONLY=i start node i again   NOWAIT=1 do not wait for the ports   CLUSTER=n a further cluster, whose ports are 10n higher
+# env: KEEP=1 keep old data   KAFKA=1 serve Kafka's clients too, on port 17570+i   AMQP=1 serve RabbitMQ's clients, on port 17670+i   TLS=1 with certificates, made in $MR_BENCH_HOME/certs   ONLY=i start node i again   NOWAIT=1 do not wait for the ports   CLUSTER=n a further cluster, whose ports are 10n higher   DIST=name the installation in $MR_BENCH_HOME/dist
 HERE="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 MR_BENCH_HOME="${MR_BENCH_HOME:-${TMPDIR:-/tmp}/mrbench}"
 NODES="${NODES:-3}"
@@ -34,7 +34,7 @@ for i in ${ONLY:-$(seq 1 "$NODES")}; do
     NODE+=("${JOIN[@]}" --set cluster.broker-id="$i" --set cluster.port=$((17270 + SHIFT + i))
       --set cluster.raft-port=$((17370 + SHIFT + i)) --set cluster.payload-port=$((17470 + SHIFT + i)))
   fi
-  "$MR_BENCH_HOME/dist/millrace/millrace" broker --data "$DATA/node$i" --port $((17070 + SHIFT + i)) --http-port $((17170 + SHIFT + i)) "${NODE[@]}" \
+  "$MR_BENCH_HOME/dist/${DIST:-millrace}/millrace" broker --data "$DATA/node$i" --port $((17070 + SHIFT + i)) --http-port $((17170 + SHIFT + i)) "${NODE[@]}" \
     > "$LOGS/node$i.log" 2>&1 < /dev/null &
   echo $! > "$RUN/node$i.pid"
 done

@@ -3,11 +3,8 @@ package io.millrace.bench.compare;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What the workloads need from a client library. Topics have three replicas. */
+/** What the workloads need from a client library. */
 interface Client extends AutoCloseable {
-    int PARTITIONS = 6;
-    int REPLICAS = 3;
-
     /** Reads all partitions of a topic. */
     interface Reader extends AutoCloseable {
         /** Passes the values of the next records to {@code sink}, after a short wait if there are none. */
@@ -17,25 +14,22 @@ interface Client extends AutoCloseable {
         void close();
     }
 
-    void createTopic(String topic);
-
-    void deleteTopic(String topic);
+    void createTopic(Topic topic);
 
     /** Returns the id of the broker that leads partition 0. */
     int leader(String topic);
 
     /**
-     * Copies {@code value} before it returns.
+     * Copies {@code value} before it returns. The client chooses the partition.
      *
-     * @param partition null leaves the choice to the client
      * @param done receives null when the record is acknowledged, or the error
      */
-    void send(String topic, @Nullable Integer partition, byte[] value, Consumer<@Nullable Throwable> done);
+    void send(String topic, byte[] value, Consumer<@Nullable Throwable> done);
 
     /** Waits for the outcome of all records that were sent. */
     void flush();
 
-    Reader read(String topic, boolean isFromStart);
+    Reader read(Topic topic, boolean isFromStart);
 
     @Override
     void close();

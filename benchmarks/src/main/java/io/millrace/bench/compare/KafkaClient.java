@@ -1,5 +1,6 @@
 package io.millrace.bench.compare;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -19,12 +20,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Kafka's Java client, with its defaults except for the given producer settings. */
 final class KafkaClient implements Client {
-    private final Map<String, Object> connection;
+    private final Map<String, Object> connection = new HashMap<>();
     private final Admin admin;
     private final KafkaProducer<byte[], byte[]> producer;
 
-    KafkaClient(String bootstrap, Map<String, Object> producerSettings) {
-        connection = Map.of("bootstrap.servers", bootstrap);
+    KafkaClient(String bootstrap, @Nullable Path authority, Map<String, Object> producerSettings) {
+        connection.put("bootstrap.servers", bootstrap);
+        if (authority != null) {
+            connection.put("security.protocol", "SSL");
+            connection.put("ssl.truststore.type", "PEM");
+            connection.put("ssl.truststore.location", authority.toString());
+        }
         admin = Admin.create(connection);
         Map<String, Object> settings = new HashMap<>(connection);
         settings.putAll(producerSettings);
@@ -32,14 +38,9 @@ final class KafkaClient implements Client {
     }
 
     @Override
-    public void createTopic(String topic) {
-        await(admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) REPLICAS)))
-                .all());
-    }
-
-    @Override
-    public void deleteTopic(String topic) {
-        await(admin.deleteTopics(List.of(topic)).all());
+    public void createTopic(Topic topic) {
+        NewTopic created = new NewTopic(topic.name(), topic.partitions(), (short) topic.replicas());
+        await(admin.createTopics(List.of(created.configs(topic.settings()))).all());
     }
 
     @Override
@@ -55,9 +56,8 @@ final class KafkaClient implements Client {
     }
 
     @Override
-    public void send(String topic, @Nullable Integer partition, byte[] value, Consumer<@Nullable Throwable> done) {
-        var unused = producer.send(
-                new ProducerRecord<>(topic, partition, null, value), (stored, error) -> done.accept(error));
+    public void send(String topic, byte[] value, Consumer<@Nullable Throwable> done) {
+        var unused = producer.send(new ProducerRecord<>(topic, value), (stored, error) -> done.accept(error));
     }
 
     @Override
@@ -66,10 +66,10 @@ final class KafkaClient implements Client {
     }
 
     @Override
-    public Reader read(String topic, boolean isFromStart) {
+    public Reader read(Topic topic, boolean isFromStart) {
         var consumer = new KafkaConsumer<>(connection, new ByteArrayDeserializer(), new ByteArrayDeserializer());
-        List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
-                .mapToObj(number -> new TopicPartition(topic, number))
+        List<TopicPartition> partitions = IntStream.range(0, topic.partitions())
+                .mapToObj(number -> new TopicPartition(topic.name(), number))
                 .toList();
         consumer.assign(partitions);
         (isFromStart ? consumer.beginningOffsets(partitions) : consumer.endOffsets(partitions)).forEach(consumer::seek);

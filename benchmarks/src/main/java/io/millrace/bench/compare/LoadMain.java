@@ -4,55 +4,114 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Creates a topic, and runs one workload on it for each line of standard input, so that the JVM stays warm between
- * rounds. Each answer is a line of {@code name=value} pairs. At the end of the input, it deletes the topic.
- *
- * <p>Arguments: the client ({@code native}, {@code kafka} or {@code kafka-batches}), its bootstrap address, and the topic.
+ * Runs one command for each line of standard input, so that the JVM stays warm between rounds and between clusters.
+ * A request is a line of {@code name=value} pairs with tabs between them, and its answer has spaces between them.
+ * The first request that names a client or a topic creates it.
  */
 public final class LoadMain {
     private static final Map<String, Object> LARGE_BATCHES =
             Map.of("batch.size", 256 << 10, "buffer.memory", 64L << 20);
 
+    /**
+     * Kafka's producer with its defaults needs seconds to empty its buffer, which would lengthen each turn. This
+     * backlog is still eight times what it can have in flight.
+     */
+    private static final int MAX_BACKLOG_OF_SMALL_BATCHES = 4096;
+
+    private final Map<List<String>, Client> clients = new HashMap<>();
+    private final Map<List<String>, Workloads> topics = new HashMap<>();
+
     private LoadMain() {}
 
-    public static void main(String[] arguments) throws IOException {
-        String topic = arguments[2];
-        try (Client client = connect(arguments[0], arguments[1])) {
-            client.createTopic(topic);
-            Workloads workloads = new Workloads(client, topic, System::nanoTime);
-            BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            for (String line = input.readLine(); line != null; line = input.readLine()) {
-                String[] words = line.split(" ");
-                long number = Long.parseLong(words[1]);
-                Map<String, Double> figures = switch (words[0]) {
-                    case "produce" -> workloads.produce(Duration.ofSeconds(number));
-                    case "replay" -> workloads.replay(Duration.ofSeconds(number));
-                    case "one-at-a-time" -> workloads.oneAtATime(Duration.ofSeconds(number));
-                    case "end-to-end" -> workloads.endToEnd(Duration.ofSeconds(number));
-                    case "leader" -> Map.of("broker", (double) client.leader(topic));
-                    case "kill" ->
-                        workloads.failover(
-                                () -> ProcessHandle.of(number).orElseThrow().destroyForcibly());
-                    default -> throw new IllegalArgumentException("Unknown workload: " + line);
-                };
-                System.out.println(
-                        figures.entrySet().stream().map(Object::toString).collect(Collectors.joining(" ")));
-            }
-            client.deleteTopic(topic);
+    private record Request(Map<String, String> values) {
+        static Request parse(String line) {
+            return new Request(Arrays.stream(line.split("\t"))
+                    .map(pair -> pair.split("=", 2))
+                    .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1])));
+        }
+
+        String text(String name) {
+            return Objects.requireNonNull(values.get(name), name);
+        }
+
+        int number(String name) {
+            return Integer.parseInt(text(name));
+        }
+
+        Duration time() {
+            return Duration.ofMillis(number("millis"));
         }
     }
 
-    private static Client connect(String kind, String bootstrap) {
-        return switch (kind) {
-            case "native" -> new NativeClient(bootstrap);
-            case "kafka" -> new KafkaClient(bootstrap, Map.of());
-            case "kafka-batches" -> new KafkaClient(bootstrap, LARGE_BATCHES);
-            default -> throw new IllegalArgumentException("Unknown client: " + kind);
+    public static void main(String[] arguments) throws IOException {
+        // The threads of the clients would keep the JVM alive after a failure.
+        Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> {
+            error.printStackTrace(System.err);
+            System.exit(1);
+        });
+        LoadMain load = new LoadMain();
+        BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (String line = input.readLine(); line != null; line = input.readLine()) {
+            Map<String, Double> figures = load.run(Request.parse(line));
+            System.out.println(figures.entrySet().stream().map(Object::toString).collect(Collectors.joining(" ")));
+        }
+        System.exit(0);
+    }
+
+    private Map<String, Double> run(Request request) {
+        return switch (request.text("command")) {
+            case "produce", "one-partition" -> workloads(request).produce(request.time(), request.number("megabytes"));
+            case "replay" -> workloads(request).replay(request.time(), request.number("megabytes"));
+            case "one-at-a-time" -> workloads(request).oneAtATime(request.time());
+            case "end-to-end" -> workloads(request).endToEnd(request.time());
+            case "leader" -> Map.of("broker", (double) client(request).leader(request.text("topic")));
+            case "kill" ->
+                workloads(request)
+                        .failover(ProcessHandle.of(request.number("pid")).orElseThrow()::destroyForcibly);
+            case "disconnect" -> {
+                topics.values().forEach(Workloads::close);
+                topics.clear();
+                clients.values().forEach(Client::close);
+                clients.clear();
+                yield Map.of();
+            }
+            default -> throw new IllegalArgumentException("Unknown command: " + request);
         };
+    }
+
+    private Workloads workloads(Request request) {
+        return topics.computeIfAbsent(List.of(request.text("bootstrap"), request.text("topic")), key -> {
+            Topic topic = new Topic(
+                    request.text("topic"),
+                    request.number("partitions"),
+                    request.number("replicas"),
+                    Boolean.parseBoolean(request.text("flushes")) ? Map.of("flush.messages", "1") : Map.of());
+            Client client = client(request);
+            client.createTopic(topic);
+            int maxBacklog = request.text("client").equals("kafka") ? MAX_BACKLOG_OF_SMALL_BATCHES : Integer.MAX_VALUE;
+            return new Workloads(client, topic, maxBacklog, System::nanoTime);
+        });
+    }
+
+    private Client client(Request request) {
+        String kind = request.text("client");
+        String bootstrap = request.text("bootstrap");
+        Path authority = request.text("authority").isEmpty() ? null : Path.of(request.text("authority"));
+        return clients.computeIfAbsent(List.of(bootstrap, kind), key -> switch (kind) {
+            case "native" -> new NativeClient(bootstrap, authority);
+            case "kafka" -> new KafkaClient(bootstrap, authority, Map.of());
+            case "kafka-batches" -> new KafkaClient(bootstrap, authority, LARGE_BATCHES);
+            default -> throw new IllegalArgumentException("Unknown client: " + kind);
+        });
     }
 }

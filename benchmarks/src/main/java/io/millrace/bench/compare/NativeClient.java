@@ -1,11 +1,14 @@
 package io.millrace.bench.compare;
 
+import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.TlsConfig;
 import io.millrace.client.TopicPartition;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -18,19 +21,20 @@ final class NativeClient implements Client {
     private final MillraceClient client;
     private final Producer producer;
 
-    NativeClient(String bootstrap) {
-        client = Millrace.connect(bootstrap);
+    NativeClient(String bootstrap, @Nullable Path authority) {
+        client = Millrace.connect(ClientConfig.builder()
+                .bootstrap(bootstrap)
+                .tls(authority == null ? null : TlsConfig.of(authority))
+                .build());
         producer = client.newProducer();
     }
 
     @Override
-    public void createTopic(String topic) {
-        client.admin().createTopic(NewTopic.of(topic, PARTITIONS).replicatedBy(REPLICAS));
-    }
-
-    @Override
-    public void deleteTopic(String topic) {
-        client.admin().deleteTopic(topic);
+    public void createTopic(Topic topic) {
+        client.admin()
+                .createTopic(NewTopic.of(topic.name(), topic.partitions())
+                        .replicatedBy(topic.replicas())
+                        .configuredBy(topic.settings()));
     }
 
     @Override
@@ -39,10 +43,9 @@ final class NativeClient implements Client {
     }
 
     @Override
-    public void send(String topic, @Nullable Integer partition, byte[] value, Consumer<@Nullable Throwable> done) {
+    public void send(String topic, byte[] value, Consumer<@Nullable Throwable> done) {
         producer.send(
-                new ProducerRecord(topic, partition, null, null, value, List.of()),
-                (stored, error) -> done.accept(error));
+                new ProducerRecord(topic, null, null, null, value, List.of()), (stored, error) -> done.accept(error));
     }
 
     @Override
@@ -51,17 +54,13 @@ final class NativeClient implements Client {
     }
 
     @Override
-    public Reader read(String topic, boolean isFromStart) {
+    public Reader read(Topic topic, boolean isFromStart) {
         var consumer = client.newConsumer();
-        List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
-                .mapToObj(number -> new TopicPartition(topic, number))
+        List<TopicPartition> partitions = IntStream.range(0, topic.partitions())
+                .mapToObj(number -> new TopicPartition(topic.name(), number))
                 .toList();
         consumer.assign(partitions);
-        if (isFromStart) {
-            consumer.seekToStart(partitions);
-        } else {
-            consumer.seekToEnd(partitions);
-        }
+        (isFromStart ? consumer.startOffsets(partitions) : consumer.endOffsets(partitions)).forEach(consumer::seek);
         return new Reader() {
             @Override
             public void poll(Consumer<byte[]> sink) {

@@ -2,6 +2,7 @@ package io.millrace.bench.compare;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -14,38 +15,59 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /** The workloads on one topic. Records have 1 KiB of random bytes. A workload fails if a record is not acknowledged. */
-final class Workloads {
+final class Workloads implements AutoCloseable {
     private static final int RECORD_BYTES = 1024;
     private static final long NANOS_BETWEEN_PACED_RECORDS = 1_000_000;
+    private static final long BACKLOG_WAIT_NANOS = 5_000_000;
     private static final long MAX_DRAIN_NANOS = Duration.ofMinutes(1).toNanos();
 
+    /** The first records after a pause are not measured. */
+    private static final Duration LEAD_IN = Duration.ofMillis(200);
+
     private final Client client;
-    private final String topic;
+    private final Topic topic;
+    private final int maxBacklog;
     private final LongSupplier nanos;
     private final byte[] value = new byte[RECORD_BYTES];
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final AtomicLong stored = new AtomicLong();
+    private Client.@Nullable Reader tail;
 
-    Workloads(Client client, String topic, LongSupplier nanos) {
+    /** At full speed, at most {@code maxBacklog} records are unacknowledged. */
+    Workloads(Client client, Topic topic, int maxBacklog, LongSupplier nanos) {
         this.client = client;
         this.topic = topic;
+        this.maxBacklog = maxBacklog;
         this.nanos = nanos;
         new SplittableRandom(1).nextBytes(value);
     }
 
-    /** Sends as fast as the client accepts records. The time includes the wait for the last acknowledgement. */
-    Map<String, Double> produce(Duration time) {
+    /**
+     * Sends as fast as the client accepts records, until either limit is reached. The measured time includes the wait
+     * for the last acknowledgement.
+     */
+    Map<String, Double> produce(Duration time, int maxMegabytes) {
         long start = nanos.getAsLong();
         long before = stored.get();
-        while (nanos.getAsLong() - start < time.toNanos()) {
-            send(null, start, () -> {});
+        long sent = 0;
+        while (nanos.getAsLong() - start < time.toNanos() && sent < recordsIn(maxMegabytes)) {
+            if (before + sent - stored.get() < maxBacklog) {
+                send(start, () -> {});
+                sent++;
+            } else {
+                LockSupport.parkNanos(BACKLOG_WAIT_NANOS);
+            }
         }
         flush();
-        return throughput(stored.get() - before, start);
+        return figures(sent, Map.of("mb_per_s", megabytesPerSecond(sent, start)));
     }
 
-    /** Reads the topic from its start, repeatedly if the time allows. */
-    Map<String, Double> replay(Duration time) {
+    /** Fills the topic up to {@code minMegabytes}. Then reads it from its start, repeatedly if the time allows. */
+    Map<String, Double> replay(Duration time, int minMegabytes) {
+        for (long records = stored.get(); records < recordsIn(minMegabytes); records++) {
+            send(0, () -> {});
+        }
+        flush();
         long start = nanos.getAsLong();
         AtomicLong read = new AtomicLong();
         while (nanos.getAsLong() - start < time.toNanos()) {
@@ -56,45 +78,52 @@ final class Workloads {
                 }
             }
         }
-        return throughput(read.get(), start);
+        return Map.of("mb_per_s", megabytesPerSecond(read.get(), start));
     }
 
-    /** Sends each record after the acknowledgement of the previous one. */
+    /** Sends each record after the previous one was acknowledged and consumed. */
     Map<String, Double> oneAtATime(Duration time) {
-        Histogram latency = new Histogram(3);
+        Client.Reader reader = tail();
+        Histogram acknowledged = new Histogram(3);
+        Histogram consumed = new Histogram(3);
         long start = nanos.getAsLong();
-        for (long now = start; now - start < time.toNanos(); now = nanos.getAsLong()) {
-            send(0, now, () -> {});
+        for (long sent = start; sent - start < time.toNanos(); sent = nanos.getAsLong()) {
+            send(sent, () -> {});
             flush();
-            latency.recordValue(nanos.getAsLong() - now);
+            acknowledged.recordValue(nanos.getAsLong() - sent);
+            receive(reader, 1, Duration.ZERO, stamp -> consumed.recordValue(nanos.getAsLong() - stamp));
         }
-        return percentiles(latency);
+        return figures(
+                consumed.getTotalCount(),
+                Map.of("median_ms", millis(consumed, 50), "ack_ms", millis(acknowledged, 50)));
     }
 
-    /** Sends 1,000 records a second, and measures from the time when each was due until a consumer has it. */
+    /**
+     * Sends 1,000 records a second, and measures from the time when each was due until a consumer has it. Returns when
+     * all are acknowledged and consumed, so no backlog reaches the next turn.
+     */
     Map<String, Double> endToEnd(Duration time) {
+        Client.Reader reader = tail();
         Histogram latency = new Histogram(3);
-        try (Client.Reader reader = client.read(topic, false)) {
-            reader.poll(record -> {});
-            long deadline = nanos.getAsLong() + time.toNanos() + MAX_DRAIN_NANOS;
-            var sending = CompletableFuture.runAsync(() -> paced(time, due -> send(null, due, () -> {})));
-            while (latency.getTotalCount() < time.toNanos() / NANOS_BETWEEN_PACED_RECORDS) {
-                if (nanos.getAsLong() - deadline > 0) {
-                    throw new IllegalStateException("The consumer did not receive all records", failure.get());
-                }
-                reader.poll(record -> latency.recordValue(
-                        nanos.getAsLong() - ByteBuffer.wrap(record).getLong()));
+        Duration total = LEAD_IN.plus(time);
+        long records = total.toNanos() / NANOS_BETWEEN_PACED_RECORDS;
+        long measuredFrom = nanos.getAsLong() + LEAD_IN.toNanos();
+        var sending = CompletableFuture.runAsync(() -> paced(total, due -> send(due, () -> {})));
+        receive(reader, records, total, due -> {
+            if (due - measuredFrom >= 0) {
+                latency.recordValue(nanos.getAsLong() - due);
             }
-            sending.join();
-        }
-        return percentiles(latency);
+        });
+        sending.join();
+        flush();
+        return figures(records, Map.of("median_ms", millis(latency, 50), "p99_ms", millis(latency, 99)));
     }
 
-    /** Sends 1,000 records a second to one partition, runs {@code kill} meanwhile, and measures the longest pause between acknowledgements. */
+    /** Sends 1,000 records a second, runs {@code kill} meanwhile, and measures the longest pause between acknowledgements. */
     Map<String, Double> failover(Runnable kill) {
         AtomicLong last = new AtomicLong(nanos.getAsLong());
         AtomicLong longest = new AtomicLong();
-        LongConsumer sender = due -> send(0, due, () -> {
+        LongConsumer sender = due -> send(due, () -> {
             long now = nanos.getAsLong();
             longest.accumulateAndGet(now - last.getAndSet(now), Math::max);
         });
@@ -104,6 +133,36 @@ final class Workloads {
         paced(Duration.ofSeconds(2), sender);
         flush();
         return Map.of("pause_s", longest.get() / 1e9);
+    }
+
+    @Override
+    public void close() {
+        if (tail != null) {
+            tail.close();
+        }
+    }
+
+    /** Returns the consumer of new records, which stays connected between turns. */
+    private Client.Reader tail() {
+        if (tail == null) {
+            tail = client.read(topic, false);
+        }
+        return tail;
+    }
+
+    /** Passes the time stamps of the next {@code records} to {@code sink}. */
+    private void receive(Client.Reader reader, long records, Duration sendingTime, LongConsumer sink) {
+        long deadline = nanos.getAsLong() + sendingTime.toNanos() + MAX_DRAIN_NANOS;
+        AtomicLong received = new AtomicLong();
+        while (received.get() < records) {
+            if (nanos.getAsLong() - deadline > 0) {
+                throw new IllegalStateException("The consumer did not receive all records", failure.get());
+            }
+            reader.poll(record -> {
+                sink.accept(ByteBuffer.wrap(record).getLong());
+                received.incrementAndGet();
+            });
+        }
     }
 
     private void paced(Duration time, LongConsumer sender) {
@@ -117,9 +176,9 @@ final class Workloads {
         }
     }
 
-    private void send(@Nullable Integer partition, long stamp, Runnable onAck) {
+    private void send(long stamp, Runnable onAck) {
         ByteBuffer.wrap(value).putLong(stamp);
-        client.send(topic, partition, value, error -> {
+        client.send(topic.name(), value, error -> {
             if (error == null) {
                 stored.incrementAndGet();
                 onAck.run();
@@ -137,13 +196,23 @@ final class Workloads {
         }
     }
 
-    private Map<String, Double> throughput(long records, long start) {
-        double megabytes = records * RECORD_BYTES / 1e6;
-        return Map.of("mb", megabytes, "mb_per_s", megabytes / ((nanos.getAsLong() - start) / 1e9));
+    private double megabytesPerSecond(long records, long start) {
+        return records * RECORD_BYTES * 1e3 / (nanos.getAsLong() - start);
     }
 
-    private static Map<String, Double> percentiles(Histogram nanos) {
-        return Map.of(
-                "median_ms", nanos.getValueAtPercentile(50) / 1e6, "p99_ms", nanos.getValueAtPercentile(99) / 1e6);
+    private static long recordsIn(int megabytes) {
+        return megabytes * 1_000_000L / RECORD_BYTES;
+    }
+
+    /** Adds the amount that was written, for the figures of CPU time. */
+    private static Map<String, Double> figures(long records, Map<String, Double> measured) {
+        Map<String, Double> figures = new HashMap<>(measured);
+        figures.put("records", (double) records);
+        figures.put("mb", records * RECORD_BYTES / 1e6);
+        return figures;
+    }
+
+    private static double millis(Histogram nanos, int percentile) {
+        return nanos.getValueAtPercentile(percentile) / 1e6;
     }
 }

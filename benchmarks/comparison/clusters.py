@@ -1,0 +1,84 @@
+"""Installs, starts and stops the systems, with the scripts in their folders."""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+BENCHMARKS = Path(__file__).resolve().parent.parent
+HOME = Path(os.environ.setdefault("MR_BENCH_HOME", str(Path(tempfile.gettempdir(), "mrbench"))))
+
+# The port of each system's first broker, by protocol. The other brokers have the next two.
+PORTS = {("millrace", "native"): 17071, ("millrace", "kafka"): 17571, ("millrace", "amqp"): 17671, ("kafka", "kafka"): 19092, ("rabbitmq", "amqp"): 15681}
+
+
+def script(system: str, name: str, **environment: str) -> None:
+    subprocess.run([BENCHMARKS / system / name], env={**os.environ, **environment}, check=True, stdin=subprocess.DEVNULL, stdout=sys.stderr)
+
+
+def install_millrace(number: int, folder: Path) -> None:
+    """Installs the jars of another checkout or release beside this checkout's launcher, so that all builds get the same JVM options."""
+    jars = [*folder.glob("deploy/target/lib/*.jar")] or [*folder.glob("lib/*.jar")]
+    if not jars:
+        raise SystemExit(f"{folder} has no jars in deploy/target/lib or lib. Build it first.")
+    target = HOME / "dist" / f"millrace{number}"
+    shutil.rmtree(target, ignore_errors=True)
+    (target / "lib").mkdir(parents=True)
+    for jar in jars:
+        shutil.copy(jar, target / "lib")
+    subprocess.run([shutil.copy(HOME / "dist/millrace/millrace", target), "prepare"], check=True, stdin=subprocess.DEVNULL)
+
+
+def slow_fsync_library(delay_millis: float) -> str:
+    library = str(HOME / "slow_fsync.so")
+    source = Path(__file__).with_name("slow_fsync.c")
+    subprocess.run(["cc", "-shared", "-fPIC", "-O2", f"-DDELAY_NANOS={round(delay_millis * 1e6)}L", "-o", library, source], check=True)
+    return library
+
+
+@dataclass(frozen=True)
+class Cluster:
+    title: str
+    system: str
+    brokers: int = 3
+    has_tls: bool = False
+    preload: str = ""
+    """A library for LD_PRELOAD."""
+    number: int = 0
+    """Above 0 for the other builds of Millrace, which have their own ports and folders."""
+
+    @property
+    def name(self) -> str:
+        return f"{self.system}{self.number or ''}"
+
+    def addresses(self, protocol: str) -> list[str]:
+        return [f"127.0.0.1:{PORTS[self.system, protocol] + 10 * self.number + index}" for index in range(self.brokers)]
+
+    def pids(self) -> list[int]:
+        """Returns the process ids in the order of the broker ids."""
+        return [int((HOME / "run" / self.name / f"node{index + 1}.pid").read_text()) for index in range(self.brokers)]
+
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        try:
+            self._script("up.sh")
+            if self.preload and any(self.preload not in Path(f"/proc/{pid}/maps").read_text() for pid in self.pids()):
+                raise SystemExit(f"The brokers of {self.title} did not load {self.preload}.")
+            yield
+        finally:
+            self._script("down.sh")
+            shutil.rmtree(HOME / "data" / self.name, ignore_errors=True)
+
+    def restart(self, broker: int) -> None:
+        self._script("up.sh", ONLY=str(broker))
+
+    def _script(self, name: str, **environment: str) -> None:
+        if self.preload:
+            environment["LD_PRELOAD"] = self.preload
+        shape = {"NODES": str(self.brokers), "TLS": str(int(self.has_tls)), "CLUSTER": str(self.number or ""), "DIST": self.name}
+        script(self.system, name, KAFKA="1", AMQP="1", **shape, **environment)

@@ -1,0 +1,111 @@
+"""Runs one workload on one cluster."""
+
+import csv
+import os
+import statistics
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+
+from .clusters import BENCHMARKS, HOME, Cluster
+
+JDK = f"{os.environ['JAVA_HOME']}/bin/" if "JAVA_HOME" in os.environ else ""
+CLASS_PATH = f"{HOME}/classes/compare:{HOME}/dist/millrace/lib/*"
+LOG = HOME / "logs" / "load.log"
+PERF_TEST_LEAD_IN_SECONDS = 5
+RESTART_SECONDS = 5
+
+Figures = dict[str, float]
+
+
+@dataclass(frozen=True)
+class Turn:
+    cluster: Cluster
+    client: str
+    workload: str
+    flushes: bool = False
+    """Whether the topic has Kafka's setting flush.messages=1."""
+
+
+class Load:
+    """One client JVM for all clusters and workloads, so that it compiles its code once. See LoadMain."""
+
+    def __init__(self, process: subprocess.Popen[str]) -> None:
+        self.process = process
+
+    def run(self, turn: Turn, seconds: float, max_megabytes: int) -> Figures:
+        if turn.workload == "queue":
+            return _perf_test(turn.cluster, max(1, round(seconds)))
+        if turn.workload == "failover":
+            return self._failover(replace(turn, workload="one-partition"))
+        return self._on_topic(turn, turn.workload, millis=round(seconds * 1000), megabytes=max_megabytes)
+
+    def disconnect(self) -> None:
+        self._call(command="disconnect")
+
+    def _failover(self, turn: Turn) -> Figures:
+        self.run(turn, 1, 1)  # The topic exists, and accepts writes.
+        leader = int(self._on_topic(turn, "leader")["broker"])
+        figures = self._on_topic(turn, "kill", pid=turn.cluster.pids()[leader - 1])
+        turn.cluster.restart(leader)
+        time.sleep(RESTART_SECONDS)  # The broker rejoins.
+        return figures
+
+    def _on_topic(self, turn: Turn, command: str, **parameters: int) -> Figures:
+        writer = "produce" if turn.workload == "replay" else turn.workload
+        return self._call(
+            command=command,
+            client=turn.client,
+            bootstrap=",".join(turn.cluster.addresses(turn.client.partition("-")[0])),
+            authority=HOME / "certs/ca.pem" if turn.cluster.has_tls else "",
+            topic=f"{writer}.{turn.client}{'.flush' if turn.flushes else ''}",
+            partitions=1 if writer in ("one-at-a-time", "one-partition") else 6,
+            replicas=turn.cluster.brokers,
+            flushes=turn.flushes,
+            **parameters,
+        )
+
+    def _call(self, **request: object) -> Figures:
+        assert self.process.stdin and self.process.stdout
+        print(*(f"{name}={value}" for name, value in request.items()), sep="\t", file=self.process.stdin, flush=True)
+        answer = self.process.stdout.readline()
+        if not answer:
+            raise SystemExit(f"The load generator failed on {request}:\n{LOG.read_text()}")
+        return {name: float(value) for name, _, value in (pair.partition("=") for pair in answer.split())}
+
+
+@contextmanager
+def load_generator(*jvm_options: str) -> Iterator[Load]:
+    sources = sorted((BENCHMARKS / "src/main/java/io/millrace/bench/compare").glob("*.java"))
+    subprocess.run([f"{JDK}javac", "-proc:none", "-d", HOME / "classes/compare", "-cp", CLASS_PATH, *sources], check=True)
+    memory = ["-Xms2g", "-Xmx2g", "-Xmn256m", "-XX:+UseParallelGC"]
+    quiet = ["-Xlog:disable", "-Xlog:all=warning:stderr", "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider"]
+    command = [f"{JDK}java", *memory, *quiet, *jvm_options, "-cp", CLASS_PATH, "io.millrace.bench.compare.LoadMain"]
+    LOG.parent.mkdir(exist_ok=True)
+    with LOG.open("w") as log, subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True) as process:
+        try:
+            yield Load(process)
+        finally:
+            process.kill()
+
+
+def _perf_test(cluster: Cluster, seconds: int) -> Figures:
+    """One producer with 200 unconfirmed messages and ten consumers with a prefetch of 100 share a quorum queue."""
+    uris = ",".join(f"amqp://{address}" for address in cluster.addresses("amqp"))
+    total = PERF_TEST_LEAD_IN_SECONDS + seconds + 1
+    with tempfile.NamedTemporaryFile("r", encoding="utf-8") as output:
+        # This JVM lives for seconds, which its optimising compiler would take from the brokers.
+        java = [f"{JDK}java", "-Xms512m", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-cp", f"{HOME}/lib/rabbitmq/*", "com.rabbitmq.perf.PerfTest"]
+        clients = ["--uris", uris, "--producers", "1", "--consumers", "10", "--confirm", "200", "--qos", "100"]
+        messages = ["--queue", f"queue-{time.time_ns()}", "--quorum-queue", "--size", "1024", "--flag", "persistent"]
+        duration = ["--time", str(total), "--output-file", output.name]
+        subprocess.run([*java, *clients, *messages, *duration], check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=total + 120)
+        with open(output.name, encoding="utf-8") as file:
+            rows = [row for row in csv.DictReader(file) if float(row["time (s)"]) > PERF_TEST_LEAD_IN_SECONDS]
+    return {
+        "rate": statistics.mean(float(row["received (msg/s)"]) for row in rows),
+        "median_ms": statistics.median(float(row["median consumer latency (µs)"]) for row in rows) / 1000,
+    }
