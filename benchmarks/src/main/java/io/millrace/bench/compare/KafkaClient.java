@@ -42,7 +42,7 @@ final class KafkaClient implements Client {
         NewTopic created = new NewTopic(topic.name(), topic.partitions(), (short) topic.replicas());
         await(admin.createTopics(List.of(created.configs(topic.settings()))).all());
         // A Kafka broker that is still creating a partition rejects the first batch. If it accepts a later one, it
-        // rejects the retry as out of order until the producer gives up. So the first batch is sent alone.
+        // rejects the retry as out of order until the delivery timeout. So the first batch is sent alone.
         for (int partition = 0; partition < topic.partitions(); partition++) {
             var unused = producer.send(new ProducerRecord<>(topic.name(), partition, null, new byte[0]));
         }
