@@ -160,7 +160,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
             List<Partition> touched;
             transaction.lock();
             try (PartitionIndex.Transaction rows = begin()) {
-                result = Applier.apply(new EntryContext(term, raftIndex), header, payload, payloads, rows);
+                result = Applier.apply(new EntryContext(term, raftIndex, timeMicros), header, payload, payloads, rows);
                 touched = touched(result, rows);
                 if (header.commands().stream().anyMatch(ShardCommand.OrderErasure.class::isInstance)) {
                     dead.order(rows, raftIndex);

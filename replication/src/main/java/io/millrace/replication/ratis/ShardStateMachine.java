@@ -3,6 +3,7 @@ package io.millrace.replication.ratis;
 import io.millrace.common.Threads;
 import io.millrace.replication.EntrySequence;
 import io.millrace.replication.ReplicatedMachine;
+import io.millrace.replication.apply.ApplyRuns;
 import io.millrace.replication.ratis.Proposals.Pending;
 import io.millrace.replication.ratis.recovery.EntryEnvelope;
 import io.millrace.replication.ratis.recovery.PurgedTerms;

@@ -12,37 +12,25 @@ package io.millrace.replication.write;
  * arrives. So after a burst the next entry waits until about the same number of bytes has arrived again, at most for the
  * duration of an entry. It waits even if the shard is idle. Otherwise a command, such as the lease of the burst's
  * records, would take an entry of its own, and the next burst would wait behind it.
- *
- * <p>If little has arrived while a large burst was in flight, its clients were waiting for their answers. Then the next
- * entry waits four times as long, so that a slow client does not split its burst.
  */
 final class ProposalPace {
-    private static final int MOST = 8;
+    private static final int MAX_FACTOR = 8;
     private static final int SHARE = 2;
     private static final int WEIGHT = 8;
-
-    /** The wait for a burst whose clients were waiting, in durations of an entry. */
-    private static final int AWAITED_ENTRIES = 4;
-
-    /** Clients wait for a burst if less than this fraction of its size has arrived while it was in flight. */
-    private static final int QUIET = 4;
 
     /** An entry with a payload of this size is a burst. */
     static final int BURST_BYTES = 32 << 10;
 
-    /** A smaller burst is more likely the trickle of a client that sends few requests at a time. */
-    private static final int LARGE_BURST_BYTES = 128 << 10;
-
-    private final long leastNanos;
+    private final long minNanos;
     private long entryNanos; // moving average of the duration of an entry
     private long proposedNanos;
     private long burstDueNanos;
     private long expectedBytes = Long.MAX_VALUE;
     private boolean isLoaded;
 
-    /** @param leastNanos minimum distance between small entries under load; the maximum wait is eight times this */
-    ProposalPace(long leastNanos) {
-        this.leastNanos = leastNanos;
+    /** @param minNanos minimum distance between small entries under load; the maximum wait is eight times this */
+    ProposalPace(long minNanos) {
+        this.minNanos = minNanos;
     }
 
     void proposed(long nowNanos) {
@@ -59,9 +47,7 @@ final class ProposalPace {
     void settled(long nowNanos, long tookNanos, long payloadBytes, long queuedBytes) {
         entryNanos += (tookNanos - entryNanos) / WEIGHT;
         expectedBytes = payloadBytes < BURST_BYTES ? Long.MAX_VALUE : queuedBytes + payloadBytes * 7 / 8;
-        boolean isAwaited = payloadBytes >= LARGE_BURST_BYTES && queuedBytes < payloadBytes / QUIET;
-        long patience = isAwaited ? AWAITED_ENTRIES * entryNanos : entryNanos;
-        burstDueNanos = nowNanos + Math.min(MOST * leastNanos, patience);
+        burstDueNanos = nowNanos + Math.min(MAX_FACTOR * minNanos, entryNanos);
     }
 
     /** Returns the size of the queue that ends a wait early; {@link Long#MAX_VALUE}: no burst is expected. */
@@ -86,7 +72,7 @@ final class ProposalPace {
         if (expectsBurst()) {
             return burstDueNanos - nowNanos;
         }
-        long distance = Math.min(MOST * leastNanos, Math.max(leastNanos, SHARE * entryNanos));
+        long distance = Math.min(MAX_FACTOR * minNanos, Math.max(minNanos, SHARE * entryNanos));
         return proposedNanos + distance - nowNanos;
     }
 }

@@ -5,6 +5,7 @@ import io.millrace.replication.state.apply.Applier;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ProducerRow;
+import io.millrace.replication.state.row.ShardRow;
 import io.millrace.replication.state.sequence.Sequencer;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Family;
@@ -62,7 +63,8 @@ public final class Histories {
         Extent payload = length == 0 ? null : new Extent((int) raftIndex, 64, length);
         Applier.Payload bytes =
                 header.payloadOfCommands() == 0 ? Applier.Payload.NONE : extent -> ByteBuffer.allocate(extent.length());
-        return Applier.apply(new EntryContext(term, raftIndex), header, payload, bytes, rows);
+        return Applier.apply(
+                new EntryContext(term, raftIndex, ShardRow.timeMicros(rows)), header, payload, bytes, rows);
     }
 
     public static CommandResult execute(Rows rows, long raftIndex, ShardCommand<?> command) {

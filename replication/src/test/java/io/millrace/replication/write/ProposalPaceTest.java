@@ -43,19 +43,8 @@ class ProposalPaceTest {
         pace.calm();
 
         assertThat(pace.expectedBytes()).isEqualTo(175_500);
-        assertThat(pace.leftNanos(1_000))
-                .as("four times the duration of an entry")
-                .isEqualTo(12);
-        assertThat(pace.leftNanos(1_012)).as("if it does not arrive").isZero();
-    }
-
-    @Test
-    void aSteadyStreamWaitsForTheDurationOfAnEntry() {
-        settleMany(10, 200_000, 100_000);
-        assertThat(pace.leftNanos(1_000)).isEqualTo(3);
-
-        settleMany(10, 80_000, 0);
-        assertThat(pace.leftNanos(1_000)).as("a trickle").isEqualTo(3);
+        assertThat(pace.leftNanos(1_000)).as("the duration of an entry").isEqualTo(3);
+        assertThat(pace.leftNanos(1_003)).as("if it does not arrive").isZero();
     }
 
     @Test

@@ -33,6 +33,8 @@ public final class Scrub implements AutoCloseable {
     /** Minimum size that an extent counts for: a small one costs as much as its disk access. */
     private static final int MIN_BYTES = 64 << 10;
 
+    private static final int MAX_UNPACED_BYTES = 1 << 20;
+
     private final Supplier<List<Shard>> shards;
     private final Settings settings;
     private final InstantSource wallClock;
@@ -43,6 +45,7 @@ public final class Scrub implements AutoCloseable {
     private final AtomicLong passes = new AtomicLong();
     private final Thread thread;
     private volatile long lastPassMillis;
+    private int unpacedBytes; // owned by the thread
 
     /**
      * The rate and the interval of the scrub.
@@ -115,7 +118,7 @@ public final class Scrub implements AutoCloseable {
     private boolean read(Shard shard) {
         boolean[] isStopped = new boolean[1];
         ScanVisitor visitor = count -> {
-            if (!pace.take(Math.max(MIN_BYTES, count))) {
+            if (!pace(Math.max(MIN_BYTES, count))) {
                 isStopped[0] = true;
                 return false;
             }
@@ -129,6 +132,17 @@ public final class Scrub implements AutoCloseable {
             }
         }
         return true;
+    }
+
+    /** Keeps to the rate, with one pause for many small extents. Returns false if the scrub is closed. */
+    private boolean pace(int count) {
+        unpacedBytes += count;
+        if (unpacedBytes < Math.min(MAX_UNPACED_BYTES, settings.bytesPerSecond() / 10)) {
+            return true;
+        }
+        int taken = unpacedBytes;
+        unpacedBytes = 0;
+        return pace.take(taken);
     }
 
     /** Returns the bytes read since the start. */

@@ -50,7 +50,7 @@ public final class Applier {
     public static EntryResult apply(
             EntryContext context, EntryHeader header, @Nullable Extent payload, Payload payloads, Rows rows) {
         long time = header.timeMicros();
-        long last = ShardRow.timeMicros(rows);
+        long last = context.previousTimeMicros();
         if (time < last) {
             throw new IllegalStateException(
                     "shard time moved backwards from " + last + " to " + time + " at entry " + context.raftIndex());

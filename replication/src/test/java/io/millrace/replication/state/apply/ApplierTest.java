@@ -87,7 +87,7 @@ class ApplierTest {
         AppendPart nowhere = AppendPart.of(plain(1), 77, 0, 1);
         assertViolation(rows, 1, new EntryHeader(100, List.of(nowhere), List.of()), "unknown partition");
         EntryHeader header = new EntryHeader(100, List.of(part(rows, 0, plain(1), 1)), List.of());
-        EntryContext context = new EntryContext(1, 9);
+        EntryContext context = new EntryContext(1, 9, ShardRow.timeMicros(rows));
         assertThatThrownBy(() -> Applier.apply(context, header, new Extent(0, 0, 1000), Applier.Payload.NONE, rows))
                 .isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> Applier.apply(context, header, new Extent(0, 0, 10), Applier.Payload.NONE, rows))

@@ -10,6 +10,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.apply.Applier;
 import io.millrace.replication.state.row.OwnershipRow;
+import io.millrace.replication.state.row.ShardRow;
 import io.millrace.storage.index.MemoryRows;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -62,7 +63,7 @@ final class SimulatedGroup {
     private CommandResult execute(ShardCommand<?> command) {
         raftIndex++;
         return Applier.apply(
-                        new EntryContext(1, raftIndex),
+                        new EntryContext(1, raftIndex, ShardRow.timeMicros(home)),
                         new EntryHeader(raftIndex, List.of(), List.of(command)),
                         null,
                         Applier.Payload.NONE,

@@ -1,4 +1,4 @@
-package io.millrace.replication.ratis;
+package io.millrace.replication.apply;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * thread for each small entry costs more than applying it. A run contains all entries that were committed when it
  * began, so the pauses do not limit the rate. They delay neither acknowledgements nor the commit index.
  */
-final class ApplyRuns {
+public final class ApplyRuns {
     /** Minimum time between the beginnings of two runs. */
     static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -21,13 +21,13 @@ final class ApplyRuns {
     private long lastIndex = -1;
     private long dueNanos;
 
-    ApplyRuns(LongSupplier nanos) {
+    public ApplyRuns(LongSupplier nanos) {
         this.nanos = nanos;
         this.dueNanos = nanos.getAsLong();
     }
 
     /** Pauses the apply thread if the entry begins a run, and the previous run began only recently. */
-    void before(long index, LongSupplier commitIndex) {
+    public void before(long index, LongSupplier commitIndex) {
         if (index <= lastIndex) {
             return;
         }
@@ -39,7 +39,7 @@ final class ApplyRuns {
     }
 
     /** Ends a pause, because this replica may be about to lead. Any thread. */
-    void resume() {
+    public void resume() {
         LockSupport.unpark(paused);
     }
 }

@@ -1,4 +1,4 @@
-package io.millrace.replication.ratis;
+package io.millrace.replication.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
