@@ -23,7 +23,8 @@ public final class FaultyMachine {
     private static final int WRITE_ERROR = 8;
     private static final int HANGS = 16;
     private static final int FREE_BYTES = 24;
-    private static final int SWITCHES_BYTES = 32;
+    private static final int FSYNC_DELAY_MICROS = 32;
+    private static final int SWITCHES_BYTES = 40;
 
     private static final int EIO = 5;
 
@@ -81,6 +82,11 @@ public final class FaultyMachine {
         switches.putLong(CLOCK_OFFSET_MILLIS, offset.toMillis());
     }
 
+    /** Every fsync of the broker's data takes this much longer from now on. */
+    public void delayFsyncs(Duration delay) {
+        switches.putLong(FSYNC_DELAY_MICROS, delay.toNanos() / 1000);
+    }
+
     /** Every write and force of the broker's data fails (EIO). */
     public void breakDisk() {
         switches.putLong(WRITE_ERROR, EIO);
@@ -96,7 +102,7 @@ public final class FaultyMachine {
         switches.putLong(FREE_BYTES, freeBytes);
     }
 
-    /** The disk is as it was; what hangs goes on. The clock stays. */
+    /** The disk is as it was; what hangs goes on. The clock and the fsync delay stay. */
     public void repairDisk() {
         switches.putLong(WRITE_ERROR, 0);
         switches.putLong(FREE_BYTES, -1);

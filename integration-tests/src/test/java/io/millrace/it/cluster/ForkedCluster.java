@@ -390,6 +390,15 @@ public final class ForkedCluster implements AutoCloseable {
         await(HEALTHY_DEADLINE, this::trouble);
     }
 
+    /** Waits until the cluster is healthy and describes itself. A single call may time out after a fault. */
+    public ClusterDescription awaitDescription() {
+        awaitHealthy();
+        return Awaitility.await()
+                .atMost(HEALTHY_DEADLINE)
+                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .until(client.admin()::describeCluster, any -> true);
+    }
+
     /** As {@link #awaitHealthy}, and until every replica is where it is to be, sound, and close to its leader. */
     public void awaitWhole() {
         await(WHOLE_DEADLINE, this::flaw);

@@ -138,6 +138,22 @@ public final class Nemesis {
         return strike(fault, hold);
     }
 
+    /**
+     * Makes the fsyncs of one random broker slow and those of the others fast, until the next call. A broker fsyncs
+     * payload and header in parallel only on a slow disk, so the following faults meet both modes.
+     *
+     * @return what was done, in words
+     */
+    public String moveSlowFsyncs() {
+        int slow = 1 + random.nextInt(cluster.size());
+        Duration delay = Duration.ofMillis(random.nextInt(2, 11));
+        if (!cluster.hasFaultyMachines()) {
+            return "no slow fsyncs";
+        }
+        cluster.ids().forEach(id -> cluster.machine(id).delayFsyncs(id == slow ? delay : Duration.ZERO));
+        return "fsyncs of broker " + slow + " delayed by " + delay.toMillis() + " ms";
+    }
+
     /** Leaves the cluster in peace for a while. */
     public void rest() {
         ForkedCluster.nap(random.nextInt(3000));
@@ -197,8 +213,7 @@ public final class Nemesis {
 
     /** One that has replicas, leader or not: another one writes nothing, and does not see what is wrong with its disk. */
     private int writer(int leader) {
-        cluster.awaitHealthy(); // or nobody says where replicas are
-        List<Integer> others = cluster.admin().describeCluster().shards().stream()
+        List<Integer> others = cluster.awaitDescription().shards().stream()
                 .flatMap(shard -> shard.replicas().stream())
                 .map(ClusterDescription.Replica::broker)
                 .distinct()

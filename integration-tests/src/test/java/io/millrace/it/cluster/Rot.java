@@ -1,13 +1,15 @@
 package io.millrace.it.cluster;
 
+import io.millrace.testing.DiskUse;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
 
 /** Bits that flip in the files of a broker's data shards, whether it runs or not. The metadata shard is spared: a broker does not start without it. */
 enum Rot {
@@ -33,36 +35,32 @@ enum Rot {
             return "nothing to rot";
         }
         Path file = files.get(random.nextInt(files.size()));
-        try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            long place = random.nextLong(Math.max(1, (long) (open.length() * share)));
-            open.seek(place);
-            int old = open.read();
-            open.seek(place);
-            open.write(old ^ (1 << random.nextInt(8)));
-            return data.relativize(file) + " at " + place + " of " + open.length();
+        try (FileChannel open = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            long place = random.nextLong(Math.max(1, (long) (open.size() * share)));
+            ByteBuffer one = ByteBuffer.allocate(1);
+            open.read(one, place);
+            one.put(0, (byte) (one.get(0) ^ (1 << random.nextInt(8))));
+            open.write(one.rewind(), place);
+            return data.relativize(file) + " at " + place + " of " + open.size();
+        } catch (NoSuchFileException e) {
+            return data.relativize(file) + " was deleted meanwhile";
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    /** Empty if the broker has lost its disk and not yet begun anew. */
     private List<Path> files(Path data) {
-        if (!Files.isDirectory(data.resolve("shards"))) {
-            return List.of(); // a broker that lost its disk has not begun anew yet
-        }
-        try (Stream<Path> all = Files.find(
-                data.resolve("shards"),
-                10,
-                (file, attributes) -> attributes.isRegularFile() && attributes.size() > 0)) {
-            return all.filter(file -> {
-                        Path inShards = data.resolve("shards").relativize(file);
-                        return !inShards.startsWith("0")
-                                && inShards.getNameCount() > 2 // not what lies beside the copies
-                                && inShards.getName(1).toString().equals(folder);
-                    })
-                    .sorted()
-                    .toList();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        Path shards = data.resolve("shards");
+        return DiskUse.files(shards, file -> {
+                    Path inShards = shards.relativize(file);
+                    return !inShards.startsWith("0")
+                            && inShards.getNameCount() > 2 // not what lies beside the copies
+                            && inShards.getName(1).toString().equals(folder)
+                            && file.toFile().length() > 0;
+                })
+                .stream()
+                .sorted()
+                .toList();
     }
 }

@@ -11,17 +11,24 @@ import io.millrace.it.check.History;
 import io.millrace.it.check.History.Fate;
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** One producer that sends at a rate, to partitions and under keys in turn, and notes what became of each send. The partition of a key is fixed. */
 final class PacedProducer extends Worker {
+    /** Large values lie on both sides of 128 KiB, the maximum payload that travels in a Raft append request. */
+    private static final int LARGE_MIN_BYTES = 100 << 10;
+
+    private static final int LARGE_MAX_BYTES = 300 << 10;
+
     private final String topic;
     private final int id;
     private final Workload.Size size;
     private final History history;
     private final Gaps gaps;
     private final AckTimes times;
+    private final SplittableRandom random;
 
     PacedProducer(
             MillraceClient client,
@@ -38,6 +45,7 @@ final class PacedProducer extends Worker {
         this.history = history;
         this.gaps = gaps;
         this.times = times;
+        this.random = new SplittableRandom(id);
     }
 
     @Override
@@ -66,7 +74,7 @@ final class PacedProducer extends Worker {
                 partition,
                 null,
                 Values.key(id, key),
-                Values.value(id, sequence, key, size.valueBytes()),
+                Values.value(id, sequence, key, nextValueBytes()),
                 List.of());
         long now = System.nanoTime();
         try {
@@ -75,6 +83,11 @@ final class PacedProducer extends Worker {
             // It was never taken: the buffer is full while the cluster is away.
             history.sent(new History.Send(id, sequence, key, partition, Fate.REFUSED, -1));
         }
+    }
+
+    private int nextValueBytes() {
+        boolean isLarge = random.nextInt(size.rate()) < size.largeRate();
+        return isLarge ? random.nextInt(LARGE_MIN_BYTES, LARGE_MAX_BYTES) : size.valueBytes();
     }
 
     private void settle(

@@ -19,8 +19,17 @@ import java.util.stream.IntStream;
  * Producers, readers that follow, and a group that commits, all over one topic, each with a client of its own. {@link #finish} ends them and then reads the whole topic into the {@link History}.
  */
 public final class Workload implements AutoCloseable {
-    /** How much of it there is. {@code rate} is sends a second, of each producer. */
-    public record Size(int producers, int readers, int partitions, int keys, int rate, int valueBytes) {}
+    /**
+     * How much of it there is.
+     *
+     * @param rate sends per second, of each producer
+     * @param largeRate how many of these have, on average, a value of 100 to 300 KiB instead of {@code valueBytes}
+     */
+    public record Size(int producers, int readers, int partitions, int keys, int rate, int valueBytes, int largeRate) {
+        public Size(int producers, int readers, int partitions, int keys, int rate, int valueBytes) {
+            this(producers, readers, partitions, keys, rate, valueBytes, 0);
+        }
+    }
 
     private final String bootstrap;
     private final UnaryOperator<ClientConfig.Builder> config;

@@ -1,7 +1,7 @@
 /*
- * Faults of a machine for one process, which is started with this library in LD_PRELOAD: a disk that is full, fails or hangs, and a wall clock that has jumped.
+ * Faults of a machine for one process, which is started with this library in LD_PRELOAD: a disk that is full, slow, fails or hangs, and a wall clock that has jumped.
  *
- * FAULTS_SWITCHES names a file of four 64-bit numbers, which the test changes while the process runs; FAULTS_DIRECTORY the directory below which the disk is meant.
+ * FAULTS_SWITCHES names a file of five 64-bit numbers, which the test changes while the process runs; FAULTS_DIRECTORY the directory below which the disk is meant.
  * The monotonic clock stays as it is, as on a real machine.
  * For 64-bit Linux, where off_t and off64_t are the same.
  */
@@ -27,9 +27,10 @@ struct switches {
     volatile int64_t write_error; /* the errno of each write and force; 0: none */
     volatile int64_t hangs;       /* writes and forces wait until it is 0 */
     volatile int64_t free_bytes;  /* room on the disk, which writes use up; -1: as much as there is */
+    volatile int64_t fsync_delay_micros;
 };
 
-static struct switches healthy = {0, 0, 0, -1};
+static struct switches healthy = {0, 0, 0, -1, 0};
 static struct switches *now = &healthy;
 static const char *directory = "";
 
@@ -111,13 +112,20 @@ ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t position) {
 }
 SAME(pwritev64, pwritev);
 
+static void delay_fsync(int fd) {
+    int64_t micros = now->fsync_delay_micros;
+    if (micros > 0 && is_meant(fd)) usleep(micros);
+}
+
 int fsync(int fd) {
     REAL(fsync);
+    delay_fsync(fd);
     return fails(fd) ? -1 : real(fd);
 }
 
 int fdatasync(int fd) {
     REAL(fdatasync);
+    delay_fsync(fd);
     return fails(fd) ? -1 : real(fd);
 }
 
