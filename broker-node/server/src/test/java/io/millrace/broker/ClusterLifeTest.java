@@ -1,6 +1,7 @@
 package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
@@ -309,9 +310,10 @@ final class ClusterLifeTest {
             cluster.stop(4);
             cluster.start(4);
             cluster.awaitReady();
-            assertThat(cluster.describe(4).getShardsList())
+            // Readiness does not wait for the leaders of shards that the broker has no replica of.
+            await().untilAsserted(() -> assertThat(cluster.describe(4).getShardsList())
                     .extracting(ShardDescription::getLeader)
-                    .allMatch(leader -> leader > 0 && leader < 4);
+                    .allMatch(leader -> leader > 0 && leader < 4));
         }
     }
 

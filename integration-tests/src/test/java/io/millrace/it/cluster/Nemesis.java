@@ -211,16 +211,19 @@ public final class Nemesis {
         return draw < than ? draw : draw + 1;
     }
 
-    /** One that has replicas, leader or not: another one writes nothing, and does not see what is wrong with its disk. */
+    /** Returns a broker with an open replica, leader or not. Another one writes no log, and does not notice a failed disk. */
     private int writer(int leader) {
-        List<Integer> others = cluster.awaitDescription().shards().stream()
+        List<Integer> writers = cluster.awaitDescription().shards().stream()
                 .flatMap(shard -> shard.replicas().stream())
+                .filter(replica ->
+                        replica.appliedIndex() >= 0 && replica.problem().isEmpty())
                 .map(ClusterDescription.Replica::broker)
                 .distinct()
-                .filter(broker -> broker != leader)
                 .sorted()
                 .toList();
-        return others.isEmpty() || random.nextBoolean() ? leader : others.get(random.nextInt(others.size()));
+        return writers.isEmpty() || (writers.contains(leader) && random.nextBoolean())
+                ? leader
+                : writers.get(random.nextInt(writers.size()));
     }
 
     private String kill(Duration hold, List<Integer> ids) {
