@@ -108,12 +108,16 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
         return length <= MAX_ATTACHED_BYTES && mayAttach.getAsBoolean();
     }
 
+    /** See {@link ShardPayloads#attached}. */
+    public void attached(ShardPayloads payloads, long term, long raftIndex, ByteBuffer bytes) {
+        payloads.attached(
+                AttachedPayload.of(new PayloadId(payloads.shard(), term, raftIndex), bytes), nanos.getAsLong());
+    }
+
     /** See {@link ShardPayloads#expect}. */
-    public CompletableFuture<Void> expect(
-            ShardPayloads payloads, long term, long raftIndex, int length, int crc, @Nullable ByteBuffer attached) {
+    public CompletableFuture<Void> expect(ShardPayloads payloads, long term, long raftIndex, int length, int crc) {
         PayloadId id = new PayloadId(payloads.shard(), term, raftIndex);
-        CompletableFuture<Void> future = payloads.expect(
-                id, length, crc, attached == null ? null : AttachedPayload.of(id, attached), nanos.getAsLong());
+        CompletableFuture<Void> future = payloads.expect(id, length, crc, !isAttached(length), nanos.getAsLong());
         if (!future.isDone()) {
             sweepSoon();
         }

@@ -86,6 +86,7 @@ public final class ShardPayloads {
         private final PayloadId id;
         private final int length;
         private final int crc;
+        private final boolean isPushed;
         private final CompletableFuture<Void> future = new CompletableFuture<>();
         private final Set<Integer> without = new HashSet<>();
         private @Nullable ReceivedPayload payload;
@@ -94,12 +95,13 @@ public final class ShardPayloads {
         private long nextTryNanos;
         private int tries;
 
-        private Wanted(PayloadId id, int length, int crc, long nowNanos) {
+        private Wanted(PayloadId id, int length, int crc, boolean isPushed, long nowNanos) {
             this.id = id;
             this.length = length;
             this.crc = crc;
+            this.isPushed = isPushed;
             this.sinceNanos = nowNanos;
-            this.nextTryNanos = nowNanos + PATIENCE_NANOS;
+            this.nextTryNanos = isPushed ? nowNanos + PATIENCE_NANOS : nowNanos;
         }
     }
 
@@ -118,7 +120,7 @@ public final class ShardPayloads {
     @GuardedBy("lock")
     private long earlyBytes;
 
-    /** The highest index whose payload has arrived. */
+    /** The highest index whose payload has arrived by push or pull. */
     @GuardedBy("lock")
     private long arrivedIndex = -1;
 
@@ -177,12 +179,11 @@ public final class ShardPayloads {
      * Handles the arrival of an entry's header. The future completes when the payload is in the shard log, or when the
      * entry was truncated. It fails if the shard closes before that.
      *
-     * @param attached the payload, if it arrived with the header
+     * @param isPushed false: the leader does not push this payload, so it is pulled at once unless it was attached
      */
-    CompletableFuture<Void> expect(
-            PayloadId id, int length, int crc, @Nullable ReceivedPayload attached, long nowNanos) {
+    CompletableFuture<Void> expect(PayloadId id, int length, int crc, boolean isPushed, long nowNanos) {
         List<CompletableFuture<Void>> done = new ArrayList<>();
-        Wanted want = new Wanted(id, length, crc, nowNanos);
+        Wanted want = new Wanted(id, length, crc, isPushed, nowNanos);
         synchronized (lock) {
             if (closed) {
                 isClosedWhileWaiting = true;
@@ -192,9 +193,6 @@ public final class ShardPayloads {
                 headSinceNanos = nowNanos;
             }
             wanted.put(id.raftIndex(), want);
-            if (attached != null) {
-                take(want, attached);
-            }
             ReceivedPayload payload = early.remove(id);
             if (payload != null) {
                 earlyBytes -= payload.bytes().remaining();
@@ -208,10 +206,21 @@ public final class ShardPayloads {
 
     /** Handles the arrival of a payload, pushed or pulled. This class closes it, immediately or later. */
     void arrived(ReceivedPayload payload, long nowNanos) {
+        synchronized (lock) {
+            arrivedIndex = Math.max(arrivedIndex, payload.id().raftIndex());
+        }
+        receive(payload, nowNanos);
+    }
+
+    /** Handles a payload from an append request, just before its header. It may have overtaken an earlier push. */
+    void attached(AttachedPayload payload, long nowNanos) {
+        receive(payload, nowNanos);
+    }
+
+    private void receive(ReceivedPayload payload, long nowNanos) {
         List<CompletableFuture<Void>> done = new ArrayList<>();
         synchronized (lock) {
             Wanted want = wanted.get(payload.id().raftIndex());
-            arrivedIndex = Math.max(arrivedIndex, payload.id().raftIndex());
             if (closed) {
                 payload.close();
             } else if (want != null) {
@@ -437,7 +446,8 @@ public final class ShardPayloads {
      */
     @GuardedBy("lock")
     private boolean mayStillCome(Wanted want, boolean isBusy, long nowNanos) {
-        return want.tries == 0
+        return want.isPushed
+                && want.tries == 0
                 && want.id.raftIndex() > arrivedIndex
                 && nowNanos - want.sinceNanos < (isBusy ? LONGEST_PATIENCE_NANOS : LONG_PATIENCE_NANOS);
     }

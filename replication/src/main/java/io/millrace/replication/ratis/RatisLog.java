@@ -119,13 +119,16 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         this.leadership = new LeadershipView(name, group.machine()::onLeadership);
         this.payloads = new ShardPayloads(group.shard(), group.shardLog(), group.machine()::payload, nanos);
         payloads.members(this);
+        ShardDataApi data =
+                new ShardDataApi(name, payloads, exchange, new DirectoryForce(raftDirectory), entered, failStop);
         port.starting(
-                groupId, peerId, cause -> failStop.fail(name + ": failed to store the Raft term and vote", cause));
+                groupId,
+                peerId,
+                data::withoutPayloads,
+                cause -> failStop.fail(name + ": failed to store the Raft term and vote", cause));
         if (exchange != null) {
             exchange.open(payloads);
         }
-        ShardDataApi data =
-                new ShardDataApi(name, payloads, exchange, new DirectoryForce(raftDirectory), entered, failStop);
         this.stateMachine = new ShardStateMachine<>(
                 name,
                 peerId.toString(),
@@ -227,7 +230,7 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         return pending.future();
     }
 
-    private RaftServer.Division server() {
+    RaftServer.Division server() {
         RaftServer.Division attached = division;
         if (closing) {
             throw Fault.of(ErrorCode.STOPPING, name, "the broker is stopping").asException();

@@ -91,14 +91,8 @@ record ShardDataApi(
         if (!envelope.hasPayload()) {
             return DONE;
         }
-        ByteString data = entry.getStateMachineLogEntry().getStateMachineEntry().getStateMachineData();
         return exchange.expect(
-                payloads,
-                entry.getTerm(),
-                entry.getIndex(),
-                envelope.payloadLength(),
-                envelope.payloadCrc(),
-                data.equals(TOKEN) ? null : data.asReadOnlyByteBuffer());
+                payloads, entry.getTerm(), entry.getIndex(), envelope.payloadLength(), envelope.payloadCrc());
     }
 
     private static EntryEnvelope envelope(LogEntryProto entry) {
@@ -118,12 +112,7 @@ record ShardDataApi(
                 entries.add(entry);
                 continue;
             }
-            StateMachineEntryProto.Builder data =
-                    StateMachineEntryProto.newBuilder().setStateMachineData(UnsafeByteOperations.unsafeWrap(payload));
-            entries.add(entry.toBuilder()
-                    .setStateMachineLogEntry(
-                            entry.getStateMachineLogEntry().toBuilder().setStateMachineEntry(data))
-                    .build());
+            entries.add(withData(entry, UnsafeByteOperations.unsafeWrap(payload)));
             bytes += payload.length;
             if (bytes >= maxBytes) {
                 break;
@@ -132,6 +121,35 @@ record ShardDataApi(
         return bytes == 0
                 ? request
                 : request.toBuilder().clearEntries().addAllEntries(entries).build();
+    }
+
+    /**
+     * Passes the attached payloads of a received request to {@link #payloads}, and replaces them with placeholders.
+     * Ratis would keep them on the heap until their entries are applied, however far the apply thread lags.
+     */
+    AppendEntriesRequestProto withoutPayloads(AppendEntriesRequestProto request) {
+        if (exchange == null || request.getEntriesCount() == 0) {
+            return request;
+        }
+        AppendEntriesRequestProto.Builder headers = request.toBuilder();
+        for (int i = 0; i < request.getEntriesCount(); i++) {
+            LogEntryProto entry = request.getEntries(i);
+            ByteString data =
+                    entry.getStateMachineLogEntry().getStateMachineEntry().getStateMachineData();
+            if (!data.isEmpty() && !data.equals(TOKEN)) {
+                exchange.attached(payloads, entry.getTerm(), entry.getIndex(), data.asReadOnlyByteBuffer());
+                headers.setEntries(i, withData(entry, TOKEN));
+            }
+        }
+        return headers.build();
+    }
+
+    private static LogEntryProto withData(LogEntryProto entry, ByteString data) {
+        return entry.toBuilder()
+                .setStateMachineLogEntry(entry.getStateMachineLogEntry().toBuilder()
+                        .setStateMachineEntry(
+                                StateMachineEntryProto.newBuilder().setStateMachineData(data)))
+                .build();
     }
 
     private byte @Nullable [] attachment(LogEntryProto entry) {

@@ -56,7 +56,7 @@ class ShardPayloadsTest {
             assertThat(payloads.isHeldUp(100 * SECOND)).isFalse();
 
             PayloadId first = new PayloadId(1, 3, 7);
-            CompletableFuture<Void> written = payloads.expect(first, 100, (int) crc.getValue(), null, 100 * SECOND);
+            CompletableFuture<Void> written = payloads.expect(first, 100, (int) crc.getValue(), true, 100 * SECOND);
             assertThat(payloads.isHeldUp(100 * SECOND + SECOND / 2))
                     .as("it is on its way")
                     .isFalse();
@@ -95,7 +95,8 @@ class ShardPayloadsTest {
         try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
             ShardPayloads payloads = payloads(log);
             ByteBuffer damaged = ByteBuffer.wrap(new byte[] {1, 2, 3, 5});
-            CompletableFuture<Void> written = payloads.expect(id(7), 4, CRC, AttachedPayload.of(id(7), damaged), 0);
+            payloads.attached(AttachedPayload.of(id(7), damaged), 0);
+            CompletableFuture<Void> written = payloads.expect(id(7), 4, CRC, false, 0);
             assertThat(written).isNotDone();
             assertThat(log.find(3, 7)).isNull();
 
@@ -108,9 +109,8 @@ class ShardPayloadsTest {
     void aFlushWaitsForEveryPayloadUpToItsEntry(@TempDir Path directory) throws Exception {
         try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
             ShardPayloads payloads = payloads(log);
-            var unused = List.of(
-                    payloads.expect(id(7), 4, CRC, null, 0),
-                    payloads.expect(id(8), 4, CRC, AttachedPayload.of(id(8), BYTES), 0));
+            payloads.attached(AttachedPayload.of(id(8), BYTES), 0);
+            var unused = List.of(payloads.expect(id(7), 4, CRC, true, 0), payloads.expect(id(8), 4, CRC, false, 0));
             assertThat(payloads.flush(6)).isCompleted();
             FutureTask<Void> flush = blockedFlush(payloads, 8);
 
@@ -127,7 +127,7 @@ class ShardPayloadsTest {
     void noFlushSucceedsAfterClosingHasAbandonedAPayload(@TempDir Path directory) {
         try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
             ShardPayloads payloads = payloads(log);
-            var unused = payloads.expect(id(7), 4, CRC, null, 0);
+            var unused = payloads.expect(id(7), 4, CRC, true, 0);
             FutureTask<Void> flush = blockedFlush(payloads, 7);
             payloads.close();
             assertThatThrownBy(() -> flush.get(20, TimeUnit.SECONDS)).hasCauseInstanceOf(IOException.class);
@@ -141,8 +141,7 @@ class ShardPayloadsTest {
             ShardPayloads payloads = payloads(log);
             payloads.close();
             assertThat(payloads.flush(6)).isCompleted();
-            assertThat(payloads.expect(id(7), 4, CRC, AttachedPayload.of(id(7), BYTES), 0))
-                    .isCompletedExceptionally();
+            assertThat(payloads.expect(id(7), 4, CRC, false, 0)).isCompletedExceptionally();
             assertThatThrownBy(() -> payloads.flush(7)).isInstanceOf(IOException.class);
         }
     }

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntUnaryOperator;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,11 +89,29 @@ class AttachedPayloadTest {
     }
 
     @Test
-    void aPayloadThatHasLeftTheMemoryIsPulled() throws Exception {
+    void aPayloadThatHasLeftTheMemoryIsPulledWithoutWaitingForAPush() throws Exception {
+        long now = System.nanoTime();
+        cluster.payloadNanos = () -> now;
         leader.shardLog.isInMemory = false;
         propose(10, i -> 500);
         cluster.awaitEqual(names);
         assertThat(cluster.net.pulls.get()).isGreaterThanOrEqualTo(20);
+    }
+
+    /** Ratis keeps each entry on the heap as it received it, until the entry is applied. It records that size. */
+    @Test
+    void aFollowerPassesNoAttachedPayloadToRatis() throws Exception {
+        propose(1, i -> MAX_ATTACHED_BYTES);
+        cluster.awaitEqual(names);
+        assertThat(cluster.net.pulls).hasValue(0);
+
+        Node follower = cluster.node(leader.id % 3 + 1);
+        LogEntryProto entry = ((RatisLog<Long>) follower.log())
+                .server()
+                .getRaftLog()
+                .get(follower.machine.applied().raftIndex());
+        assertThat(entry.getStateMachineLogEntry().getStateMachineEntry().getLogEntryProtoSerializedSize())
+                .isBetween(1, 1024);
     }
 
     /** The 64 entries of one request would exceed the maximum size of a call. */

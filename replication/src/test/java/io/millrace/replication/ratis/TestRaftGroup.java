@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Brokers with one shard each of the same group, in one process; payload goes over {@link LocalStreams}, headers over the one that brokers use. */
@@ -36,6 +37,9 @@ public final class TestRaftGroup implements AutoCloseable {
 
     /** Whether small payloads travel in append requests. */
     volatile boolean attaches;
+
+    /** The clock by which followers wait for pushes. */
+    volatile LongSupplier payloadNanos = System::nanoTime;
 
     private final Path directory;
     private final List<RaftVoter> voters = new ArrayList<>();
@@ -80,7 +84,7 @@ public final class TestRaftGroup implements AutoCloseable {
                         public void died(int broker) {}
                     },
                     () -> attaches,
-                    System::nanoTime);
+                    () -> payloadNanos.getAsLong());
             streams = new LocalStreams(net, id);
             exchange.attach(streams);
             host = RatisHost.start(

@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -35,7 +36,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * <p>Each group has a {@link GroupLane}, so that a slow disk of one group does not delay the others.
  */
 public final class RaftPort implements CallHandler {
-    private record Replica(ByteString peer, GroupLane lane) {}
+    private record Replica(ByteString peer, UnaryOperator<AppendEntriesRequestProto> detach, GroupLane lane) {}
 
     private final ThreadFactory threads;
     private final Map<ByteString, Replica> replicas = new ConcurrentHashMap<>();
@@ -59,10 +60,16 @@ public final class RaftPort implements CallHandler {
     /**
      * Registers a replica that is about to start or restart. From now on it receives vote requests.
      *
+     * @param detach takes the attached payloads out of an append request, before Ratis receives it
      * @param unwritable is called if the replica cannot store its term or vote
      */
-    public void starting(RaftGroupId group, RaftPeerId peer, Consumer<Throwable> unwritable) {
-        replicas.put(group.toByteString(), new Replica(peer.toByteString(), new GroupLane(threads, unwritable)));
+    public void starting(
+            RaftGroupId group,
+            RaftPeerId peer,
+            UnaryOperator<AppendEntriesRequestProto> detach,
+            Consumer<Throwable> unwritable) {
+        replicas.put(
+                group.toByteString(), new Replica(peer.toByteString(), detach, new GroupLane(threads, unwritable)));
     }
 
     /** Records that the group has started. From now on it also receives entries. */
@@ -96,22 +103,28 @@ public final class RaftPort implements CallHandler {
             if (kind == RaftCall.APPEND.number) {
                 var append = AppendEntriesRequestProto.parseFrom(request);
                 RaftServer taking = server(append.getServerRequest());
-                return lane(isFrom, append.getServerRequest(), true)
-                        .inOrder(() -> taking.appendEntriesAsync(append).thenApply(reply -> reply.toByteArray()));
+                Replica replica = replica(isFrom, append.getServerRequest(), true);
+                return replica.lane()
+                        .inOrder(
+                                () -> taking.appendEntriesAsync(replica.detach().apply(append))
+                                        .thenApply(reply -> reply.toByteArray()));
             } else if (kind == RaftCall.VOTE.number) {
                 var vote = RequestVoteRequestProto.parseFrom(request);
                 RaftServer taking = server(vote.getServerRequest());
-                return lane(isFrom, vote.getServerRequest(), false)
+                return replica(isFrom, vote.getServerRequest(), false)
+                        .lane()
                         .aside(() -> done(taking.requestVote(vote).toByteArray()));
             } else if (kind == RaftCall.STAND.number) {
                 var stand = StartLeaderElectionRequestProto.parseFrom(request);
                 RaftServer taking = server(stand.getServerRequest());
-                return lane(isFrom, stand.getServerRequest(), false)
+                return replica(isFrom, stand.getServerRequest(), false)
+                        .lane()
                         .aside(() -> done(taking.startLeaderElection(stand).toByteArray()));
             } else if (kind == RaftCall.SNAPSHOT.number) {
                 var snapshot = InstallSnapshotRequestProto.parseFrom(request);
                 RaftServer taking = server(snapshot.getServerRequest());
-                return lane(isFrom, snapshot.getServerRequest(), true)
+                return replica(isFrom, snapshot.getServerRequest(), true)
+                        .lane()
                         .inOrder(() -> done(taking.installSnapshot(snapshot).toByteArray()));
             }
             return refused("unknown request type " + kind);
@@ -131,7 +144,7 @@ public final class RaftPort implements CallHandler {
         return found;
     }
 
-    private GroupLane lane(IntPredicate isFrom, RaftRpcRequestProto request, boolean bringsLog)
+    private Replica replica(IntPredicate isFrom, RaftRpcRequestProto request, boolean bringsLog)
             throws CallRefusedException {
         Replica replica = replicas.get(request.getRaftGroupId().getId());
         if (replica == null) {
@@ -149,7 +162,7 @@ public final class RaftPort implements CallHandler {
             throw new CallRefusedException("the caller's certificate does not belong to "
                     + request.getRequestorId().toStringUtf8());
         }
-        return replica.lane();
+        return replica;
     }
 
     /** Returns the broker that a request names as its caller; 0: none. */
