@@ -1,6 +1,7 @@
 package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.linesOf;
 
 import io.millrace.client.Admin;
 import io.millrace.client.Millrace;
@@ -14,9 +15,11 @@ import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
 import io.millrace.testing.FullStage;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -25,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three brokers under load are restarted one after the other, as an upgrade does it. With {@code -Dmillrace.other-lib=FOLDER}, the jars of another build, they begin as that one, come to this one, go back, and come again.
+ * A broker transfers its leadership when it stops, and becomes ready again while the writes continue.
  * Prints the longest time that a partition went without an acknowledgement; {@code -Dmillrace.rate} is sends a second, and has it wait until leaders have come back to each broker, which
  * is part of the figure.
  */
@@ -35,6 +39,7 @@ class UpgradeIT {
     private static final int PRODUCERS = 2;
     private static final int PARTITIONS = 6;
     private static final Duration RECOVERY = Duration.ofSeconds(60);
+    private static final Pattern TRANSFER = Pattern.compile("Transferred leadership of shard [1-9]");
 
     private static final Duration CALM = Duration.ofSeconds(System.getProperty("millrace.rate") == null ? 0 : 12);
 
@@ -51,7 +56,9 @@ class UpgradeIT {
                 load.awaitProgress(RECOVERY);
                 load.runFor(CALM); // nobody upgrades a cluster in its first seconds
                 if (other == null) {
-                    roll("restart", cluster, load, null);
+                    assertThat(roll("restart", cluster, load, null))
+                            .as("brokers that transferred the leadership of a data shard when they stopped")
+                            .isPositive();
                 } else {
                     roll("upgrade", cluster, load, null);
                     roll("back", cluster, load, other);
@@ -80,14 +87,18 @@ class UpgradeIT {
                 "upgrade: formats %d, finalised %d%n", before, cluster.admin().finalizeFormats());
     }
 
-    /** Each broker in turn: the next one when all is well again. */
-    private static void roll(String name, ForkedCluster cluster, Workload load, @Nullable Path lib) {
+    /** Each broker in turn: the next one when all is well again. Returns how many transferred a data shard. */
+    private static int roll(String name, ForkedCluster cluster, Workload load, @Nullable Path lib) {
         long longest = 0;
+        int transferred = 0;
         for (int id : cluster.ids()) {
             load.gaps().begin();
+            long before = transfers(cluster, id);
             Duration stop = cluster.stop(id);
+            transferred += transfers(cluster, id) > before ? 1 : 0;
             cluster.install(id, lib);
             cluster.restart(id);
+            cluster.awaitReady(id);
             cluster.awaitWhole();
             load.runFor(CALM);
             load.awaitProgress(RECOVERY);
@@ -98,6 +109,14 @@ class UpgradeIT {
             cluster.ids().forEach(broker -> createAndDeleteTopic(cluster.bootstrap(broker)));
         }
         System.out.printf("upgrade: %s of all at %d records/s: longest gap %d ms%n", name, RATE, longest);
+        return transferred;
+    }
+
+    /** Counts the transfers of data shards in a broker's log. Clients cannot tell a transfer from a fast election. */
+    private static long transfers(ForkedCluster cluster, int id) {
+        return linesOf(cluster.log(id), StandardCharsets.UTF_8).stream()
+                .filter(TRANSFER.asPredicate())
+                .count();
     }
 
     /** A topic is usable when its creation is answered, whichever releases the brokers run. */

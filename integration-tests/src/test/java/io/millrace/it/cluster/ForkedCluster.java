@@ -1,5 +1,7 @@
 package io.millrace.it.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.millrace.client.Admin;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.ClusterDescription;
@@ -11,6 +13,7 @@ import io.millrace.client.PartitionDescription;
 import io.millrace.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,6 +62,9 @@ public final class ForkedCluster implements AutoCloseable {
     /** Launchers of other builds than the one under test, by broker. */
     private final Map<Integer, Path> builds = new HashMap<>();
 
+    /** Commands that run brokers, such as a tracer, by broker. */
+    private final Map<Integer, List<String>> wrappers;
+
     private final Set<Integer> paused = new TreeSet<>();
     private final MillraceClient client;
     private final String seeds;
@@ -78,7 +84,9 @@ public final class ForkedCluster implements AutoCloseable {
             @Nullable Path lib,
             boolean kafka,
             @Nullable UnaryOperator<ClientConfig.Builder> login,
+            Map<Integer, List<String>> wrappers,
             List<String> brokerOptions) {
+        this.wrappers = wrappers;
         this.kafka = kafka;
         this.directory = directory;
         if (lib != null) {
@@ -125,12 +133,13 @@ public final class ForkedCluster implements AutoCloseable {
 
     /** As {@link #start}, with room for more brokers that {@link #join} later: {@code capacity} in all. */
     public static ForkedCluster startWithRoom(Path directory, int count, int capacity, String... brokerOptions) {
-        return new ForkedCluster(directory, count, capacity, false, null, false, null, List.of(brokerOptions));
+        return new ForkedCluster(
+                directory, count, capacity, false, null, false, null, Map.of(), List.of(brokerOptions));
     }
 
     /** As {@link #start}, with brokers that serve Kafka's clients too. */
     public static ForkedCluster startWithKafka(Path directory, int count, String... brokerOptions) {
-        return new ForkedCluster(directory, count, count, false, null, true, null, List.of(brokerOptions));
+        return new ForkedCluster(directory, count, count, false, null, true, null, Map.of(), List.of(brokerOptions));
     }
 
     /**
@@ -139,18 +148,24 @@ public final class ForkedCluster implements AutoCloseable {
      * @param login gives both to {@link #admin}
      */
     public static ForkedCluster startSecured(Path directory, int count, UnaryOperator<ClientConfig.Builder> login) {
-        return new ForkedCluster(directory, count, count, false, null, false, login, List.of("--set", "security=on"));
+        return new ForkedCluster(
+                directory, count, count, false, null, false, login, Map.of(), List.of("--set", "security=on"));
     }
 
     /** As {@link #startWithRoom}, on machines that can have faults, where there is a C compiler. */
     public static ForkedCluster startOnFaultyMachines(
             Path directory, int count, int capacity, String... brokerOptions) {
-        return new ForkedCluster(directory, count, capacity, true, null, false, null, List.of(brokerOptions));
+        return new ForkedCluster(directory, count, capacity, true, null, false, null, Map.of(), List.of(brokerOptions));
     }
 
     /** As {@link #start}, with the jars of another build; null: those under test. */
     public static ForkedCluster startBuild(@Nullable Path lib, Path directory, int count) {
-        return new ForkedCluster(directory, count, count, false, lib, false, null, List.of());
+        return new ForkedCluster(directory, count, count, false, lib, false, null, Map.of(), List.of());
+    }
+
+    /** As {@link #start}, with one broker that runs under a command, such as a tracer. */
+    public static ForkedCluster startWithOneUnder(Path directory, int count, int id, List<String> command) {
+        return new ForkedCluster(directory, count, count, false, null, false, null, Map.of(id, command), List.of());
     }
 
     /** From its next start on a broker has the jars of another build; null: those under test. */
@@ -189,13 +204,10 @@ public final class ForkedCluster implements AutoCloseable {
         options.addAll(brokerOptions);
         Map<String, String> environment =
                 machines.isEmpty() ? Map.of() : machine(id).environment();
+        List<String> wrapper = new ArrayList<>(network.wrapper(id));
+        wrapper.addAll(wrappers.getOrDefault(id, List.of()));
         return new BrokerProcess(
-                builds.getOrDefault(id, Installation.launcher()),
-                home(id),
-                network.wrapper(id),
-                HEAP,
-                options,
-                environment);
+                builds.getOrDefault(id, Installation.launcher()), home(id), wrapper, HEAP, options, environment);
     }
 
     /** The first release had no listener for Kafka's clients. */
@@ -263,6 +275,14 @@ public final class ForkedCluster implements AutoCloseable {
                         .toList());
     }
 
+    public int raftPort(int id) {
+        return ports.get(id - 1)[3];
+    }
+
+    public int payloadPort(int id) {
+        return ports.get(id - 1)[4];
+    }
+
     public Admin admin() {
         return client.admin();
     }
@@ -295,6 +315,19 @@ public final class ForkedCluster implements AutoCloseable {
     /** What a broker tells of itself. */
     public MetricsPage metrics(int id) {
         return MetricsPage.of(network.host(id), ports.get(id - 1)[1]);
+    }
+
+    /** Waits until a broker's {@code /readyz} returns 200. */
+    public void awaitReady(int id) {
+        Awaitility.await()
+                .atMost(HEALTHY_DEADLINE)
+                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+                .untilAsserted(() -> {
+                    HttpResponse<String> response = MetricsPage.get(network.host(id), ports.get(id - 1)[1], "/readyz");
+                    assertThat(response.statusCode())
+                            .as("broker %d: %s", id, response.body())
+                            .isEqualTo(200);
+                });
     }
 
     /** kill -9. */
@@ -515,6 +548,7 @@ public final class ForkedCluster implements AutoCloseable {
         client.close();
         for (BrokerProcess each : processes) {
             if (each.isAlive()) {
+                each.process().descendants().forEach(ProcessHandle::destroyForcibly);
                 each.process().destroyForcibly();
             }
         }

@@ -24,14 +24,15 @@ public final class MetricsPage {
 
     /** Throws {@link UncheckedIOException} where the broker does not answer. */
     public static MetricsPage of(String host, int httpPort) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + host + ":" + httpPort + "/metrics"))
+        return new MetricsPage(get(host, httpPort, "/metrics").body().lines().toList());
+    }
+
+    static HttpResponse<String> get(String host, int httpPort, String path) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + host + ":" + httpPort + path))
                 .timeout(Duration.ofSeconds(5))
                 .build();
         try {
-            return new MetricsPage(HTTP.send(request, HttpResponse.BodyHandlers.ofString())
-                    .body()
-                    .lines()
-                    .toList());
+            return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

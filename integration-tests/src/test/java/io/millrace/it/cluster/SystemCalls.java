@@ -1,37 +1,49 @@
 package io.millrace.it.cluster;
 
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads what {@code strace -f -yy -xx} wrote: writes, forces and socket writes in the order in which they began and ended. A call that was interrupted
+ * Reads what {@code strace -f -yy -xx} wrote: writes, fsyncs and socket reads in the order in which they began and ended. A call that was interrupted
  * in the listing ("unfinished ... resumed") counts as two events.
  */
 public final class SystemCalls {
     /** What to run a process under; the listing goes to {@code output}. */
-    public static String[] tracer(Path output) {
-        return new String[] {
-            "strace",
-            "-f",
-            "-qq",
-            "-yy",
-            "-xx",
-            "-s",
-            "8400",
-            "-e",
-            "trace=write,writev,pwrite64,pwritev,fsync,fdatasync,sendto,sendmsg",
-            "-o",
-            output.toString()
-        };
+    public static List<String> tracer(Path output) {
+        return List.of(
+                "strace",
+                "-f",
+                "--seccomp-bpf",
+                "-qq",
+                "-yy",
+                "-xx",
+                "--string-limit=65536",
+                "--trace=read,recvfrom,write,writev,pwrite64,pwritev,fsync,fdatasync,sendto,sendmsg",
+                "--output=" + output);
+    }
+
+    /**
+     * As {@link #tracer}, on a slow disk. Every fsync takes 20 ms longer, and every second write to a segment file
+     * 10 ms. Of two parallel fsyncs, that of the segment file therefore often ends clearly later.
+     */
+    public static List<String> tracerWithSlowDisk(Path output) {
+        List<String> command = new ArrayList<>(tracer(output));
+        command.add("--inject=fsync,fdatasync:delay_enter=20000");
+        command.add("--inject=pwrite64:delay_enter=10000:when=1+2");
+        return command;
     }
 
     /** Whether there is a tracer on the path. */
@@ -40,49 +52,57 @@ public final class SystemCalls {
                 .anyMatch(folder -> Files.isExecutable(Path.of(folder, "strace")));
     }
 
-    private static final Pattern CALL = Pattern.compile("^(\\d+)\\s+(\\w+)\\((\\d+)<(.*?)>(?:,|\\)| )(.*)$");
-    private static final Pattern RESUMED = Pattern.compile("^(\\d+)\\s+<\\.\\.\\. (\\w+) resumed>(.*)$");
-    private static final Pattern HEX = Pattern.compile("\"((?:\\\\x[0-9a-f]{2})*)\"");
+    private static final Pattern CALL = Pattern.compile("^(\\d+)\\s+(\\w+)\\((\\d+)<(.*?)>(?:,|\\)| )");
+    private static final Pattern RESUMED = Pattern.compile("^(\\d+)\\s+<\\.\\.\\. (\\w+) resumed>");
+    private static final Pattern HEX = Pattern.compile("\"([\\\\x0-9a-f]*)\"");
 
     private SystemCalls() {}
 
-    /** A call on a file or socket. {@code began} and {@code ended} are places in the listing. */
-    public record Call(String name, String target, byte[] bytes, int began, int ended) {
+    /** A call on a file or socket. {@code began} and {@code ended} are places in the listing; {@code bytes} has one character per byte. */
+    public record Call(String name, String target, String bytes, int began, int ended) {
         public boolean isForce() {
             return name.equals("fsync") || name.equals("fdatasync");
         }
 
         public boolean isWrite() {
-            return !isForce();
+            return !isForce() && !isRead();
+        }
+
+        public boolean isRead() {
+            return name.equals("read") || name.equals("recvfrom");
+        }
+
+        public boolean overlaps(Call other) {
+            return began < other.ended && other.began < ended;
         }
     }
 
+    /** Returns the calls in the order in which they began, without the reads of files. */
     public static List<Call> read(Path listing) throws IOException {
         List<Call> calls = new ArrayList<>();
-        Map<String, Call> unfinished = new HashMap<>();
-        int place = 0;
-        for (String line : Files.readAllLines(listing)) {
-            place++;
-            Matcher resumed = RESUMED.matcher(line);
-            if (resumed.find()) {
-                Call begun = unfinished.remove(resumed.group(1));
-                if (begun != null) {
-                    calls.set(
-                            calls.indexOf(begun),
-                            new Call(begun.name(), begun.target(), begun.bytes(), begun.began(), place));
+        Map<String, Integer> unfinished = new HashMap<>();
+        try (BufferedReader lines = Files.newBufferedReader(listing)) {
+            int place = 0;
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                place++;
+                Matcher resumed = RESUMED.matcher(line);
+                Matcher call = CALL.matcher(line);
+                if (resumed.lookingAt()) {
+                    Integer index = unfinished.remove(resumed.group(1));
+                    if (index != null) {
+                        Call begun = calls.get(index);
+                        String bytes = begun.bytes() + bytes(line); // those of a read are listed at its end
+                        calls.set(index, new Call(begun.name(), begun.target(), bytes, begun.began(), place));
+                    }
+                } else if (call.lookingAt()
+                        && (!call.group(2).equals("read") || call.group(4).startsWith("TCP"))) {
+                    boolean open = line.endsWith("<unfinished ...>");
+                    if (open) {
+                        unfinished.put(call.group(1), calls.size());
+                    }
+                    calls.add(new Call(
+                            call.group(2), path(call.group(4)), bytes(line), place, open ? Integer.MAX_VALUE : place));
                 }
-                continue;
-            }
-            Matcher call = CALL.matcher(line);
-            if (!call.find()) {
-                continue;
-            }
-            boolean open = line.endsWith("<unfinished ...>");
-            Call read = new Call(
-                    call.group(2), path(call.group(4)), bytes(call.group(5)), place, open ? Integer.MAX_VALUE : place);
-            calls.add(read);
-            if (open) {
-                unfinished.put(call.group(1), read);
             }
         }
         return calls;
@@ -105,24 +125,17 @@ public final class SystemCalls {
         return plain.toString();
     }
 
-    private static byte[] bytes(String arguments) {
-        Matcher strings = HEX.matcher(arguments);
-        List<Byte> bytes = new ArrayList<>();
-        while (strings.find()) {
-            String hex = strings.group(1);
-            for (int i = 0; i < hex.length(); i += 4) {
-                bytes.add((byte) Integer.parseInt(hex.substring(i + 2, i + 4), 16));
-            }
-        }
-        byte[] array = new byte[bytes.size()];
-        for (int i = 0; i < array.length; i++) {
-            array[i] = bytes.get(i);
-        }
-        return array;
+    private static String bytes(String line) {
+        return HEX.matcher(line)
+                .results()
+                .map(string -> HexFormat.of().withPrefix("\\x").parseHex(string.group(1)))
+                .map(bytes -> new String(bytes, StandardCharsets.ISO_8859_1))
+                .collect(Collectors.joining());
     }
 
     /** Whether the bytes of a socket write hold an HTTP/2 DATA frame with content (RFC 9113, section 4.1), as far as they were listed. */
-    public static boolean carriesData(byte[] bytes) {
+    public static boolean carriesData(Call write) {
+        byte[] bytes = write.bytes().getBytes(StandardCharsets.ISO_8859_1);
         int at = 0;
         while (at + 9 <= bytes.length) {
             int length = (bytes[at] & 0xff) << 16 | (bytes[at + 1] & 0xff) << 8 | (bytes[at + 2] & 0xff);
