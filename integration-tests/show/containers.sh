@@ -87,6 +87,8 @@ serves() { # BROKERS CLIENT-OPTION...
   millrace cluster status "$@" > status.txt
   verdict $? "the status of $brokers"
   sed 's/^/    /' status.txt
+  [ "$(sed -n 's/.*, compiler: //p' "$STATE"/*.log | sort -u)" = "optimizing (C2)" ]
+  verdict $? "every broker uses the optimizing compiler"
 }
 refuses() { # ADDRESS CLIENT-OPTION...: a stranger has no context and no login
   local address="$1" found; shift
@@ -199,7 +201,7 @@ chart_values() {
   verdict $? "a large number reaches the broker in digits"
   grep -qF "settings.storage is a map" <<< "$(rendered --set security=off --set settings.storage.shards=1)"
   verdict $? "a nested setting is refused"
-  grep -qF "need certificates" <<< "$(rendered --is-upgrade --set security=on)"
+  grep -qF "require certificates" <<< "$(rendered --is-upgrade --set security=on)"
   verdict $? "an upgrade to security=on without certificates is refused"
 }
 notices_faults() { # In the point's copy of the chart.
