@@ -54,7 +54,7 @@ class Setup:
 
 
 SETUPS = {
-    "cluster": Setup("Three brokers", 3, False, 240, [*SMALL_WRITES, *BATCHES, *REPLAY, *QUEUE, *FAILOVER]),
-    "standalone": Setup("One broker", 1, False, 80, SMALL_WRITES),
-    "tls": Setup("Three brokers with TLS", 3, True, 150, BATCHES),
+    "cluster": Setup("Three brokers", 3, False, 480, [*SMALL_WRITES, *BATCHES, *REPLAY, *QUEUE, *FAILOVER]),
+    "standalone": Setup("One broker", 1, False, 160, SMALL_WRITES),
+    "tls": Setup("Three brokers with TLS", 3, True, 300, BATCHES),
 }
