@@ -57,6 +57,17 @@ public interface FrameLog extends ExtentSource {
     @Nullable
     LentBytes lend(Extent extent);
 
+    /** Copies an extent if the tail holds all of it, and returns whether it did. Never reads a file. */
+    default boolean copyFromMemory(Extent extent, ByteBuffer target) {
+        try (LentBytes lent = lend(extent)) {
+            if (lent == null) {
+                return false;
+            }
+            lent.parts().forEach(target::put);
+            return true;
+        }
+    }
+
     /** Returns the position after the last appended frame. */
     LogPosition end();
 

@@ -159,7 +159,7 @@ final class Flusher {
     /** Waits for a flush in progress, at most for the time that a write may take, and closes the file. */
     void close(long limitNanos) {
         if (!tryLock(limitNanos)) {
-            LOG.warn("Failed to close the active segment file in {}: a write to it has not returned", directory);
+            LOG.warn("Failed to close the active segment file in {}: a write is still in progress", directory);
             return;
         }
         try {

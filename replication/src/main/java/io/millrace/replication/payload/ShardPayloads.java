@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The payloads of one shard on this replica. On the leader they come from the proposer. On a follower, a small
- * payload arrives with its header; otherwise the two arrive separately and in any order. This class matches them: it appends the payloads to the shard log in the
- * order of the headers, and only if length and checksum match the header.
+ * payload arrives with its header; otherwise the two arrive separately and in any order. This class matches them:
+ * it appends the payloads to the shard log in the order of the headers, and only if length and checksum match.
  *
  * <p>Thread safe: one lock guards the waiting payloads and all writing calls to the shard log. Futures complete outside
  * the lock, on the thread that delivered the last part.
@@ -349,7 +349,9 @@ public final class ShardPayloads {
                 }
                 missing = wanted.floorEntry(raftIndex);
                 hasBytes = isUnflushed;
-                isUnflushed &= missing != null;
+                if (missing == null) {
+                    isUnflushed = false;
+                }
             }
             if (missing == null) {
                 return fsync.start(hasBytes);
@@ -538,17 +540,11 @@ public final class ShardPayloads {
     /** Returns a copy of a payload of that length, if it is still in the memory of the shard log. */
     byte @Nullable [] copyFromMemory(long term, long raftIndex, int length) {
         Extent found = locate(term, raftIndex);
-        LentBytes lent = found == null || found.length() != length ? null : shardLog.lend(found);
-        if (lent == null) {
+        if (found == null || found.length() != length) {
             return null;
         }
-        try {
-            ByteBuffer copy = ByteBuffer.allocate(length);
-            lent.parts().forEach(copy::put);
-            return copy.array();
-        } finally {
-            lent.giveBack().run();
-        }
+        ByteBuffer copy = ByteBuffer.allocate(length);
+        return shardLog.copyFromMemory(found, copy) ? copy.array() : null;
     }
 
     boolean copy(PayloadId id, ByteBuffer target) {

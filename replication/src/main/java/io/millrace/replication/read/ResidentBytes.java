@@ -3,7 +3,6 @@ package io.millrace.replication.read;
 import io.millrace.storage.Extent;
 import io.millrace.storage.ExtentSource;
 import io.millrace.storage.FrameLog;
-import io.millrace.storage.LentBytes;
 import java.nio.ByteBuffer;
 
 /** Reads extents from the tail of a shard log, and never from a file. Thread safe; it does not block. */
@@ -19,11 +18,8 @@ record ResidentBytes(FrameLog log) implements ExtentSource {
 
     @Override
     public void read(Extent extent, int offset, ByteBuffer target) {
-        try (LentBytes lent = log.lend(extent.slice(offset, target.remaining()))) {
-            if (lent == null) {
-                throw new EvictedException();
-            }
-            lent.parts().forEach(target::put);
+        if (!log.copyFromMemory(extent.slice(offset, target.remaining()), target)) {
+            throw new EvictedException();
         }
     }
 
