@@ -3,6 +3,8 @@ package io.millrace.amqp.queue;
 import com.google.common.base.Utf8;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.Properties;
+import io.millrace.fields.AmqpHeaders;
+import io.millrace.fields.AmqpHeaders.Route;
 import io.millrace.record.LogRecord;
 import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
@@ -13,20 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A message of AMQP, and its form as a record. The names of the record headers are part of the storage format and never
- * change.
+ * A message of AMQP, and its form as a record: see {@link AmqpHeaders}.
  *
  * @param properties flags and values of the content header, as the publisher sent them
  */
 public record Message(String exchange, String routingKey, byte[] properties, byte[] body) {
-    private static final String PROPERTIES = "millrace-amqp-properties";
-
-    /** Exchange and routing key, each as a length byte and UTF-8. */
-    private static final String ROUTE = "millrace-amqp-route";
-
     private static final String DELIVERY_COUNT = "x-delivery-count";
 
     private static final int MAX_SHORT_STRING_BYTES = 255;
@@ -44,9 +39,9 @@ public record Message(String exchange, String routingKey, byte[] properties, byt
     /** Returns the headers of the record in a queue's topic. */
     public List<RecordHeader> headers(AmqpQueue queue, Properties read) {
         List<RecordHeader> headers = new ArrayList<>(4);
-        headers.add(new RecordHeader(PROPERTIES, properties));
+        headers.add(new RecordHeader(AmqpHeaders.PROPERTIES, properties));
         if (!exchange.isEmpty() || !routingKey.equals(queue.name())) {
-            headers.add(new RecordHeader(ROUTE, route()));
+            headers.add(new RecordHeader(AmqpHeaders.ROUTE, new Route(exchange, routingKey).encode()));
         }
         int priority = queue.declared().priority(read.priority());
         if (priority > 0) {
@@ -62,17 +57,6 @@ public record Message(String exchange, String routingKey, byte[] properties, byt
 
     private static byte[] text(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
-    }
-
-    private byte[] route() {
-        byte[] first = text(exchange);
-        byte[] second = text(routingKey);
-        byte[] route = new byte[2 + first.length + second.length];
-        route[0] = (byte) first.length;
-        System.arraycopy(first, 0, route, 1, first.length);
-        route[1 + first.length] = (byte) second.length;
-        System.arraycopy(second, 0, route, 2 + first.length, second.length);
-        return route;
     }
 
     /** Returns the message as a consumer gets it that can learn how often it has returned to its queue. */
@@ -95,15 +79,15 @@ public record Message(String exchange, String routingKey, byte[] properties, byt
      */
     public static Message of(LogRecord record, String queue) {
         byte[] properties = null;
-        List<String> route = List.of("", queue);
+        Route route = new Route("", queue);
         Map<String, String> others = new LinkedHashMap<>();
         int room = MAX_FOREIGN_HEADER_BYTES;
         for (RecordHeader header : record.headers()) {
             byte[] value = Objects.requireNonNullElse(header.value(), new byte[0]);
-            if (header.key().equals(PROPERTIES)) {
+            if (header.key().equals(AmqpHeaders.PROPERTIES)) {
                 properties = value.length >= FLAG_BYTES && value.length <= MAX_PROPERTIES_BYTES ? value : null;
-            } else if (header.key().equals(ROUTE)) {
-                route = Objects.requireNonNullElse(route(value), route);
+            } else if (header.key().equals(AmqpHeaders.ROUTE)) {
+                route = Objects.requireNonNullElse(AmqpHeaders.route(value), route);
             } else if (value.length <= room && isShort(header.key())) {
                 String text = new String(value, StandardCharsets.UTF_8);
                 int bytes = FIELD_BYTES + Utf8.encodedLength(header.key()) + Utf8.encodedLength(text);
@@ -114,21 +98,10 @@ public record Message(String exchange, String routingKey, byte[] properties, byt
             }
         }
         return new Message(
-                route.get(0),
-                route.get(1),
+                route.exchange(),
+                route.routingKey(),
                 properties == null ? Properties.ofHeaders(others) : properties,
                 Objects.requireNonNullElse(record.value(), new byte[0]));
-    }
-
-    /** Returns the exchange and the routing key; null: the header is damaged. */
-    private static @Nullable List<String> route(byte[] value) {
-        int first = value.length == 0 ? 0 : value[0] & 0xFF;
-        if (value.length < 2 + first || value.length != 2 + first + (value[1 + first] & 0xFF)) {
-            return null;
-        }
-        String exchange = new String(value, 1, first, StandardCharsets.UTF_8);
-        String routingKey = new String(value, 2 + first, value.length - 2 - first, StandardCharsets.UTF_8);
-        return isShort(exchange) && isShort(routingKey) ? List.of(exchange, routingKey) : null;
     }
 
     private static boolean isShort(String text) {

@@ -1,5 +1,7 @@
 package io.millrace.amqp.wire;
 
+import io.millrace.fields.MalformedFieldException;
+
 /** An error that the protocol has a reply for: it closes the channel or the connection. */
 public final class AmqpException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -21,6 +23,10 @@ public final class AmqpException extends RuntimeException {
     /** Returns the error for a request that conflicts with a limit or with the present state. It closes the channel. */
     public static AmqpException preconditionFailed(String sentence) {
         return new AmqpException(ReplyCode.PRECONDITION_FAILED, sentence);
+    }
+
+    static AmqpException syntaxError(MalformedFieldException cause) {
+        return new AmqpException(ReplyCode.SYNTAX_ERROR, String.valueOf(cause.getMessage()));
     }
 
     /** Returns the error for a feature of RabbitMQ that Millrace lacks. The client's other channels stay open. */

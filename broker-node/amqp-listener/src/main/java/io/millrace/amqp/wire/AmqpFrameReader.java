@@ -1,5 +1,7 @@
 package io.millrace.amqp.wire;
 
+import io.millrace.fields.Fields;
+import io.millrace.fields.MalformedFieldException;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
@@ -95,6 +97,8 @@ public final class AmqpFrameReader {
         int received = in.writerIndex();
         try {
             return frame(type, channel, in.setIndex(start + PREFIX, end));
+        } catch (MalformedFieldException e) {
+            throw AmqpException.syntaxError(e);
         } finally {
             in.setIndex(end + 1, received);
         }

@@ -1,5 +1,7 @@
 package io.millrace.amqp.wire;
 
+import io.millrace.fields.Fields;
+
 /**
  * Fills an array of known length with big-endian fields. It serves the frames of each delivery: Netty's buffers check
  * their state for each field, which costs more than the rest of a small message.

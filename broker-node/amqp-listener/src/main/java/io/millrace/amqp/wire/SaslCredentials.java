@@ -1,6 +1,7 @@
 package io.millrace.amqp.wire;
 
-import io.netty.buffer.Unpooled;
+import io.millrace.fields.Fields;
+import io.millrace.fields.MalformedFieldException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,12 @@ public record SaslCredentials(String name, String password) {
             return parts.length == 3 ? new SaslCredentials(parts[1], parts[2]) : null;
         }
         if (mechanism.equals("AMQPLAIN")) {
-            Map<String, @Nullable Object> table =
-                    new TableReader(TableReader.MAX_ARGUMENTS).fields(Unpooled.wrappedBuffer(response));
+            Map<String, @Nullable Object> table;
+            try {
+                table = Fields.unframedTable(response);
+            } catch (MalformedFieldException e) {
+                throw AmqpException.syntaxError(e);
+            }
             return table.get("LOGIN") instanceof String name && table.get("PASSWORD") instanceof String password
                     ? new SaslCredentials(name, password)
                     : null;

@@ -1,5 +1,6 @@
 package io.millrace.amqp.wire;
 
+import io.millrace.fields.Fields;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

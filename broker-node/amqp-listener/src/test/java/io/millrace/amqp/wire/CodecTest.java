@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.impl.AMQImpl;
 import com.rabbitmq.client.impl.Method;
+import io.millrace.fields.Fields;
+import io.millrace.fields.MalformedFieldException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -216,10 +218,10 @@ final class CodecTest {
     void propertiesAreCheckedAndThreeAreRead() {
         // Flags: headers, delivery mode, priority, expiration.
         byte[] bytes = ByteBufUtil.decodeHexDump("3900" + "00000000" + "02" + "07" + "0235" + "30");
-        assertThat(Properties.read(bytes)).isEqualTo(new Properties(7, "50", null, Map.of()));
-        assertThat(Properties.read(Properties.none())).isEqualTo(new Properties(-1, null, null, Map.of()));
+        assertThat(Properties.read(bytes)).isEqualTo(new Properties(7, "50", null, null, Map.of()));
+        assertThat(Properties.read(Properties.none())).isEqualTo(new Properties(-1, null, null, null, Map.of()));
         assertThat(Properties.read(Properties.ofHeaders(Map.of("a", "b"))))
-                .isEqualTo(new Properties(-1, null, null, Map.of("a", "b")));
+                .isEqualTo(new Properties(-1, null, null, null, Map.of("a", "b")));
         assertThatThrownBy(() -> Properties.read(ByteBufUtil.decodeHexDump("390000")))
                 .isInstanceOf(AmqpException.class);
         assertThatThrownBy(() -> Properties.read(ByteBufUtil.decodeHexDump("000000")))
@@ -294,7 +296,7 @@ final class CodecTest {
             table.writeInt(left * 7 - 4).writeByte(1).writeByte('a').writeByte('F');
         }
         table.writeInt(0);
-        assertThatThrownBy(() -> Fields.table(table)).isInstanceOf(AmqpException.class);
+        assertThatThrownBy(() -> Fields.table(table)).isInstanceOf(MalformedFieldException.class);
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.millrace.amqp.wire;
+package io.millrace.fields;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -16,48 +16,45 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads and writes the elementary fields of methods, and tables. The types of values are those of RabbitMQ and its
  * clients, which differ from the specification. Every length is checked against the bytes that are there before memory
- * is allocated.
+ * is allocated. Invalid input causes a {@link MalformedFieldException}.
  */
 public final class Fields {
     private static final int LONGEST_SHORT_STRING = 255;
 
     private Fields() {}
 
-    static AmqpException damaged(String what) {
-        return new AmqpException(ReplyCode.SYNTAX_ERROR, what);
-    }
-
-    static void require(ByteBuf in, long bytes) {
+    public static void require(ByteBuf in, long bytes) {
         if (bytes > in.readableBytes()) {
-            throw damaged("AMQP field length " + bytes + " exceeds the remaining " + in.readableBytes() + " bytes");
+            throw new MalformedFieldException(
+                    "AMQP field length " + bytes + " exceeds the remaining " + in.readableBytes() + " bytes");
         }
     }
 
-    static int octet(ByteBuf in) {
+    public static int octet(ByteBuf in) {
         require(in, 1);
         return in.readUnsignedByte();
     }
 
-    static int shortInt(ByteBuf in) {
+    public static int shortInt(ByteBuf in) {
         require(in, 2);
         return in.readUnsignedShort();
     }
 
-    static long longInt(ByteBuf in) {
+    public static long longInt(ByteBuf in) {
         require(in, 4);
         return in.readUnsignedInt();
     }
 
-    static long longLong(ByteBuf in) {
+    public static long longLong(ByteBuf in) {
         require(in, 8);
         return in.readLong();
     }
 
-    static String shortString(ByteBuf in) {
+    public static String shortString(ByteBuf in) {
         return string(in, octet(in));
     }
 
-    static byte[] longString(ByteBuf in) {
+    public static byte[] longString(ByteBuf in) {
         return bytes(in, longInt(in));
     }
 
@@ -73,20 +70,32 @@ public final class Fields {
     }
 
     /** Reads the table of a method, in the order of its fields. */
-    static Map<String, @Nullable Object> table(ByteBuf in) {
+    public static Map<String, @Nullable Object> table(ByteBuf in) {
         return new TableReader(TableReader.MAX_ARGUMENTS).table(in);
+    }
+
+    /** Reads a table of a method that has no length, such as an AMQPLAIN login. */
+    public static Map<String, @Nullable Object> unframedTable(byte[] bytes) {
+        return new TableReader(TableReader.MAX_ARGUMENTS).fields(Unpooled.wrappedBuffer(bytes));
+    }
+
+    /** Returns a typed copy of a table that is the value of a field. */
+    public static Map<String, @Nullable Object> named(Map<?, ?> table) {
+        Map<String, @Nullable Object> named = new LinkedHashMap<>();
+        table.forEach((name, value) -> named.put(String.valueOf(name), value));
+        return named;
     }
 
     // ---- writing
 
     /** Writes a string of up to 255 bytes. A longer one is cut, which only happens to texts for people. */
-    static void writeShortString(ByteBuf out, String text) {
+    public static void writeShortString(ByteBuf out, String text) {
         byte[] bytes = shortBytes(text);
         out.writeByte(bytes.length).writeBytes(bytes);
     }
 
     /** Returns as much of a text in UTF-8 as fits into a short string. */
-    static byte[] shortBytes(String text) {
+    public static byte[] shortBytes(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         int length = Math.min(LONGEST_SHORT_STRING, bytes.length);
         while (length < bytes.length && (bytes[length] & 0xC0) == 0x80) {
@@ -95,12 +104,12 @@ public final class Fields {
         return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }
 
-    static void writeLongString(ByteBuf out, byte[] bytes) {
+    public static void writeLongString(ByteBuf out, byte[] bytes) {
         out.writeInt(bytes.length).writeBytes(bytes);
     }
 
     /** Writes a table whose values have the types that {@link #table} returns. */
-    static void writeTable(ByteBuf out, Map<String, ?> table) {
+    public static void writeTable(ByteBuf out, Map<String, ?> table) {
         int start = out.writerIndex();
         out.writeInt(0);
         writeFields(out, table);
@@ -163,11 +172,9 @@ public final class Fields {
             out.setInt(start, out.writerIndex() - start - Integer.BYTES);
         } else if (value instanceof Map<?, ?> table) {
             out.writeByte('F');
-            Map<String, @Nullable Object> named = new LinkedHashMap<>();
-            table.forEach((name, each) -> named.put(String.valueOf(name), each));
-            writeTable(out, named);
+            writeTable(out, named(table));
         } else {
-            throw new IllegalArgumentException("unsupported type of table value: " + value.getClass());
+            throw new MalformedFieldException("unsupported type of table value: " + value.getClass());
         }
     }
 }

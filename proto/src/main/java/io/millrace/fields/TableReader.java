@@ -1,4 +1,4 @@
-package io.millrace.amqp.wire;
+package io.millrace.fields;
 
 import io.netty.buffer.ByteBuf;
 import java.math.BigDecimal;
@@ -53,7 +53,8 @@ final class TableReader {
 
     private static ByteBuf nested(ByteBuf in, int depth) {
         if (depth > MAX_DEPTH) {
-            throw Fields.damaged("AMQP field tables and arrays are nested more than " + MAX_DEPTH + " levels deep");
+            throw new MalformedFieldException(
+                    "AMQP field tables and arrays are nested more than " + MAX_DEPTH + " levels deep");
         }
         long length = Fields.longInt(in);
         Fields.require(in, length);
@@ -78,7 +79,8 @@ final class TableReader {
 
     private @Nullable Object value(ByteBuf in, int depth) {
         if (++values > maxValues) {
-            throw Fields.damaged("an AMQP field table has more than " + maxValues + " values, including nested ones");
+            throw new MalformedFieldException(
+                    "an AMQP field table has more than " + maxValues + " values, including nested ones");
         }
         char type = (char) Fields.octet(in);
         return switch (type) {
@@ -103,7 +105,8 @@ final class TableReader {
             case 'F' -> fields(nested(in, depth + 1), depth + 1);
             case 'A' -> array(nested(in, depth + 1), depth + 1);
             case 'V' -> null;
-            default -> throw Fields.damaged("an AMQP field table contains a value of unknown type " + (int) type);
+            default ->
+                throw new MalformedFieldException("an AMQP field table contains a value of unknown type " + (int) type);
         };
     }
 }
