@@ -60,7 +60,12 @@ public final class ReservedHeaders {
 
     /** Returns the {@link #PRIORITY} of a record; an invalid or missing one counts as 0. */
     public static int priority(List<RecordHeader> headers) {
-        return (int) Math.max(0, number(headers, PRIORITY, HIGHEST_PRIORITY));
+        return priority(headers, HIGHEST_PRIORITY);
+    }
+
+    /** As {@link #priority(List)}, for a queue with another range of priorities. */
+    public static int priority(List<RecordHeader> headers, int highest) {
+        return (int) Math.max(0, number(headers, PRIORITY, highest));
     }
 
     /**

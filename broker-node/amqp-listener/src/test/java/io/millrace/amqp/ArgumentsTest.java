@@ -45,7 +45,7 @@ final class ArgumentsTest extends BrokerFixture {
         declare("valid", Map.of());
         assertCloses(
                 406,
-                "PRECONDITION_FAILED - invalid arg 'x-overflow': must be drop-head or reject-publish",
+                "PRECONDITION_FAILED - invalid arg 'x-overflow': must be drop-head or reject-publish or reject-publish-dlx",
                 () -> declare("invalid", Map.of("x-overflow", "x")));
         assertCloses(
                 406,
@@ -60,11 +60,6 @@ final class ArgumentsTest extends BrokerFixture {
     @Test
     void aMissingFeatureIsNamedAndClosesTheChannel() throws IOException {
         declare("plain", Map.of());
-        assertCloses(
-                540,
-                "NOT_IMPLEMENTED - single active consumer (x-single-active-consumer) is not supported; use an"
-                        + " exclusive consumer",
-                () -> declare("single", Map.of("x-single-active-consumer", true)));
         assertCloses(
                 540,
                 "NOT_IMPLEMENTED - x-queue-type = stream is not supported; use classic or quorum",

@@ -306,7 +306,7 @@ final class ExchangeTest extends BrokerFixture {
         await().atMost(Duration.ofSeconds(SECONDS)).until(() -> {
             Channel look = connection.createChannel();
             try {
-                look.queueDeclarePassive("celery@host.pidbox");
+                look.queueBind("celery@host.pidbox", "amq.direct", "probe"); // a declare would renew it
                 return false;
             } catch (IOException e) {
                 return String.valueOf(e.getCause()).contains("404");

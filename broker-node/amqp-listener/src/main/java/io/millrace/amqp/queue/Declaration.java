@@ -1,7 +1,10 @@
 package io.millrace.amqp.queue;
 
+import com.google.common.base.Splitter;
+import com.google.common.base.Strings;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.name.QualifiedName;
@@ -21,15 +24,18 @@ import org.jspecify.annotations.Nullable;
  * Immutable.
  *
  * @param arguments the known ones, as {@code type:value}
+ * @param isExact the queue was created with formats 3 or later. Older queues scale their priorities to 32 levels, and
+ *     have no time to live below 100 ms, because their leader may be of an earlier release
  */
-public record Declaration(boolean durable, boolean exclusive, boolean autoDelete, SortedMap<String, String> arguments) {
+public record Declaration(
+        boolean durable, boolean exclusive, boolean autoDelete, SortedMap<String, String> arguments, boolean isExact) {
+    /** Lists the arguments that an imported policy has set, separated by commas. Later declarations need not match them. */
+    public static final String POLICY_ARGUMENTS = "x-millrace-policy-arguments";
+
     /** A worker keeps its messages for as long as its connection extends their leases. */
     static final long LEASE_MILLIS = 15_000;
 
     private static final int LOOK_AHEAD = 1_000;
-
-    /** The sizes of messages are known once they are read. */
-    private static final int LOOK_AHEAD_FOR_SIZES = 100_000;
 
     /** How long consumers have to take a message that may not wait: its time to live, or the queue's length, is 0. */
     private static final long MOMENT_MILLIS = 100;
@@ -48,6 +54,7 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
     private static final String TYPE = "x-queue-type";
     private static final String OVERFLOW = "x-overflow";
     private static final String REJECT = "reject-publish";
+    private static final String REJECT_TO_DEAD_LETTERS = "reject-publish-dlx";
     private static final String EXPIRES = "x-expires";
     private static final String STRATEGY = "x-dead-letter-strategy";
     private static final String SINGLE_ACTIVE = "x-single-active-consumer";
@@ -66,14 +73,14 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
             TYPE,
             List.of("classic", "quorum"),
             OVERFLOW,
-            List.of("drop-head", REJECT),
+            List.of("drop-head", REJECT, REJECT_TO_DEAD_LETTERS),
             STRATEGY,
             List.of("at-most-once", "at-least-once"));
 
-    private static final Set<String> NAMES = Set.of(DEAD_LETTER_EXCHANGE, DEAD_LETTER_KEY);
+    private static final Set<String> NAMES = Set.of(DEAD_LETTER_EXCHANGE, DEAD_LETTER_KEY, POLICY_ARGUMENTS);
 
     /** Values that are valid in RabbitMQ, and that Millrace does not support. */
-    private static final Map<String, String> UNSUPPORTED = Map.of(TYPE, "stream", OVERFLOW, "reject-publish-dlx");
+    private static final Map<String, String> UNSUPPORTED = Map.of(TYPE, "stream");
 
     /**
      * Creates the declaration of a client.
@@ -85,7 +92,9 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
         SortedMap<String, String> known = new TreeMap<>();
         arguments.forEach((name, value) -> {
             if (name.equals(SINGLE_ACTIVE)) {
-                checkSingleActive(value);
+                if (flag(name, value)) {
+                    known.put(name, "bool:true");
+                }
             } else if (NUMBERS.contains(name)) {
                 known.put(name, number(name, value));
             } else if (CHOICES.containsKey(name)) {
@@ -94,23 +103,47 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
                 known.put(name, name(name, value));
             }
         });
-        if (("longstr:" + REJECT).equals(known.get(OVERFLOW)) && known.containsKey(MAX_BYTES)) {
-            throw AmqpException.unsupported(OVERFLOW + " = " + REJECT + " with " + MAX_BYTES, "use " + MAX_LENGTH);
-        }
         if (known.containsKey(DEAD_LETTER_KEY) && !known.containsKey(DEAD_LETTER_EXCHANGE)) {
             throw invalid(DEAD_LETTER_KEY, "requires " + DEAD_LETTER_EXCHANGE);
         }
-        return new Declaration(durable, exclusive, autoDelete, known);
+        return new Declaration(durable, exclusive, autoDelete, known, false);
     }
 
-    private static void checkSingleActive(@Nullable Object value) {
-        if (!(value instanceof Boolean isWanted)) {
-            throw invalid(SINGLE_ACTIVE, "must be a boolean");
+    /**
+     * Returns the declaration of a new queue. These checks do not apply to a queue that exists, since an earlier release
+     * may have created it.
+     *
+     * @throws AmqpException if an argument is invalid, or needs newer formats
+     */
+    public Declaration forNewQueue(int formats) {
+        if (value(MAX_PRIORITY) > StrictQueues.HIGHEST_PRIORITY) {
+            throw invalid(MAX_PRIORITY, "must be at most " + StrictQueues.HIGHEST_PRIORITY);
         }
-        if (isWanted) {
-            throw AmqpException.unsupported(
-                    "single active consumer (" + SINGLE_ACTIVE + ")", "use an exclusive consumer");
+        if (rejects() && value(MAX_BYTES) >= 0) {
+            throw AmqpException.unsupported(OVERFLOW + " = " + REJECT + " with " + MAX_BYTES, "use " + MAX_LENGTH);
         }
+        if (formats >= Formats.THIRD) {
+            return new Declaration(durable, exclusive, autoDelete, arguments, true);
+        }
+        if (hasSingleActiveConsumer()) {
+            throw notFinalized(SINGLE_ACTIVE);
+        }
+        if (deadLettersSurplus()) {
+            throw notFinalized(OVERFLOW + " = " + REJECT_TO_DEAD_LETTERS);
+        }
+        return this;
+    }
+
+    private static AmqpException notFinalized(String feature) {
+        return AmqpException.unsupported(
+                feature + " during an upgrade", "after upgrading all brokers, run: millrace cluster finalize");
+    }
+
+    private static boolean flag(String name, @Nullable Object value) {
+        if (value instanceof Boolean isSet) {
+            return isSet;
+        }
+        throw invalid(name, "must be a boolean");
     }
 
     private static String number(String name, @Nullable Object value) {
@@ -154,6 +187,9 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
 
     public Map<String, String> stored() {
         Map<String, String> stored = new HashMap<>(StrictQueues.MARK);
+        if (isExact) {
+            stored.putAll(StrictQueues.EXACT_MARK);
+        }
         stored.put(PREFIX + "durable", Boolean.toString(durable));
         stored.put(PREFIX + "exclusive", Boolean.toString(exclusive));
         stored.put(PREFIX + "auto-delete", Boolean.toString(autoDelete));
@@ -185,7 +221,17 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
                 Boolean.parseBoolean(stored.getOrDefault(PREFIX + "durable", "true")),
                 Boolean.parseBoolean(stored.getOrDefault(PREFIX + "exclusive", "false")),
                 Boolean.parseBoolean(stored.getOrDefault(PREFIX + "auto-delete", "false")),
-                arguments);
+                arguments,
+                StrictQueues.areExact(stored));
+    }
+
+    /** Returns the arguments as {@link Long}, {@link Boolean} and {@link String} values. */
+    public Map<String, @Nullable Object> typedArguments() {
+        Map<String, @Nullable Object> typed = new TreeMap<>();
+        for (String name : arguments.keySet()) {
+            typed.put(name, NUMBERS.contains(name) ? value(name) : name.equals(SINGLE_ACTIVE) ? true : text(name));
+        }
+        return typed;
     }
 
     // ---- meaning
@@ -202,7 +248,7 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
                 Math.max(0, value(MAX_BYTES)),
                 isDiscarded);
         int maxFailures = (int) Math.min(Integer.MAX_VALUE, value(DELIVERY_LIMIT) + 1);
-        int lookAhead = value(MAX_BYTES) > 0 ? LOOK_AHEAD_FOR_SIZES : LOOK_AHEAD;
+        int lookAhead = value(MAX_BYTES) > 0 ? StrictQueues.FULL_LOOK_AHEAD : LOOK_AHEAD;
         return new QueueEntry.Settings(
                 LEASE_MILLIS, maxFailures, false, QueueEntry.Backoff.FIXED, 0, 0, false, lookAhead, limits, "");
     }
@@ -239,7 +285,21 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
 
     /** Whether publishers get a nack while the queue is full. Else the oldest messages are dropped. */
     public boolean refusesSurplus() {
-        return ("longstr:" + REJECT).equals(arguments.get(OVERFLOW)) && value(MAX_LENGTH) >= 0;
+        return rejects() && value(MAX_LENGTH) >= 0;
+    }
+
+    private boolean rejects() {
+        return REJECT.equals(text(OVERFLOW)) || deadLettersSurplus();
+    }
+
+    /** Whether the messages that a full queue refuses go to its dead-letter exchange. */
+    public boolean deadLettersSurplus() {
+        return REJECT_TO_DEAD_LETTERS.equals(text(OVERFLOW));
+    }
+
+    /** Whether only one consumer at a time gets messages. */
+    public boolean hasSingleActiveConsumer() {
+        return arguments.containsKey(SINGLE_ACTIVE);
     }
 
     /** Returns the maximum number of messages that wait; -1: unlimited. */
@@ -303,7 +363,7 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
         }
         long priority = Math.min(wanted, levels);
         return (int)
-                (levels <= ReservedHeaders.HIGHEST_PRIORITY
+                (isExact || levels <= ReservedHeaders.HIGHEST_PRIORITY
                         ? priority
                         : priority * ReservedHeaders.HIGHEST_PRIORITY / levels);
     }
@@ -320,8 +380,10 @@ public record Declaration(boolean durable, boolean exclusive, boolean autoDelete
         if (later.exclusive != exclusive) {
             throw locked(queue);
         }
-        SortedMap<String, String> all = new TreeMap<>(arguments);
+        Map<String, String> all = new TreeMap<>(arguments);
         all.putAll(later.arguments);
+        all.remove(POLICY_ARGUMENTS);
+        Splitter.on(',').split(Strings.nullToEmpty(text(POLICY_ARGUMENTS))).forEach(all::remove);
         for (String name : all.keySet()) {
             if (!isDefault(name) || !later.isDefault(name)) {
                 check.compareArgument(name, later.arguments.get(name), arguments.get(name));

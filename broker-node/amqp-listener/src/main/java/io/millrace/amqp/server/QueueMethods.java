@@ -78,7 +78,7 @@ final class QueueMethods {
             }
         };
         if (declare.passive()) {
-            call(called, queue, () -> queues.figures(qualify(queue), connection.id()), declared);
+            call(called, queue, () -> queues.declarePassive(qualify(queue), connection.id()), declared);
         } else {
             AmqpQueues.Wanted wanted = new AmqpQueues.Wanted(
                     qualify(queue), declare.durable(), declare.exclusive(), declare.autoDelete(), declare.arguments());

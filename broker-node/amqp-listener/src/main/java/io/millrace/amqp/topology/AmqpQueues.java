@@ -134,17 +134,14 @@ public final class AmqpQueues {
     private Figures again(QualifiedName name, Declaration declaration, UUID connection) {
         AmqpQueue known = get(name, connection);
         known.declared().check(name, declaration);
-        if (declaration.expiresMillis() > 0) {
-            router.use(known);
-        }
-        Figures figures = figures(known);
+        Figures figures = use(known);
         if (figures.consumers() == 0) {
             autoDeletes.renew(known);
         }
         return figures;
     }
 
-    private CompletableFuture<Boolean> create(QualifiedName name, Declaration declaration, UUID connection) {
+    private CompletableFuture<Boolean> create(QualifiedName name, Declaration wanted, UUID connection) {
         if (name.name().startsWith("amq.") && !name.name().startsWith("amq.gen-")) {
             throw new AmqpException(
                     ReplyCode.ACCESS_REFUSED, "queue name '" + name.name() + "' contains reserved prefix 'amq.*'");
@@ -153,6 +150,7 @@ public final class AmqpQueues {
         if (invalid != null) {
             throw Replies.of(invalid, name);
         }
+        Declaration declaration = wanted.forNewQueue(core.partitions().image().formats());
         Map<String, String> stored = new HashMap<>(declaration.stored());
         if (declaration.exclusive()) {
             stored.putAll(exclusive.claim(connection));
@@ -169,6 +167,18 @@ public final class AmqpQueues {
             get(name, connection).declared().check(name, declaration);
             return true;
         });
+    }
+
+    /** As {@link #figures}, and restarts the queue's {@code x-expires}. */
+    public CompletableFuture<Figures> declarePassive(QualifiedName name, UUID connection) {
+        return after(turns.get(name)).thenCompose(any -> run(() -> use(get(name, connection))));
+    }
+
+    private Figures use(AmqpQueue queue) {
+        if (queue.declared().expiresMillis() > 0) {
+            router.use(queue);
+        }
+        return figures(queue);
     }
 
     /** Returns the figures of a queue, after the changes of it that have begun. */

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * same way, without reading it.
  *
  * @param keyHash hash of its key; null: it has no key, or the queue ignores keys
- * @param priority 0 to 31, the highest first
+ * @param priority 0 to 255, the highest first
  * @param expiresMicros from this shard time on it is not delivered any more; 0: it does not expire
  */
 public record RecordFacts(@Nullable Long keyHash, int priority, long expiresMicros) {

@@ -60,6 +60,7 @@ public record RecordSource(Place place, UUID queue) {
 
     /** Returns the conditions of records, which are in offset order. */
     public List<MessageTerms> terms(List<LogRecord> records, QueueEntry.Settings settings) {
+        MessageTerms.Rules rules = MessageTerms.Rules.of(place.topic(), settings);
         Supplier<PublishTimes> times = Suppliers.memoize(() -> new PublishTimes(
                 place.shard()
                         .queues()
@@ -69,10 +70,9 @@ public record RecordSource(Place place, UUID queue) {
                                 records.get(records.size() - 1).offset() + 1),
                 place.shard().clockReading(),
                 place.shard()::date,
-                StrictQueues.areOn(place.topic())));
+                rules.isStrict()));
         return records.stream()
-                .map(record ->
-                        MessageTerms.of(record, settings, one -> times.get().millis(one)))
+                .map(record -> MessageTerms.of(record, rules, one -> times.get().millis(one)))
                 .toList();
     }
 

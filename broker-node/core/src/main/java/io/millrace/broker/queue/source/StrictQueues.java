@@ -2,6 +2,7 @@ package io.millrace.broker.queue.source;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import java.util.Map;
 
@@ -15,7 +16,47 @@ public final class StrictQueues {
     /** A front-end creates the topic with this among its foreign settings. The name is stored, and never changes. */
     public static final Map<String, String> MARK = Map.of("queue.strict", "true");
 
+    /**
+     * Marks a topic that was created with formats 3 or later. Its records have priorities up to {@link #HIGHEST_PRIORITY},
+     * and times to live of any length.
+     */
+    public static final Map<String, String> EXACT_MARK = Map.of("queue.exact", "true");
+
+    public static final int HIGHEST_PRIORITY = 255;
+
+    /** A queue with this look-ahead is {@link #isIndexed indexed}, whatever its other settings. */
+    public static final int FULL_LOOK_AHEAD = 100_000;
+
+    /** The AMQP listener stores each argument of a queue under this prefix, as {@code type:value}. */
+    private static final String ARGUMENT = "amqp.argument.";
+
     private StrictQueues() {}
+
+    /** Whether only one consumer at a time gets messages. */
+    public static boolean hasSingleActiveConsumer(Topic topic) {
+        return "bool:true".equals(topic.foreignConfig().get(ARGUMENT + "x-single-active-consumer"));
+    }
+
+    public static boolean hasPriorities(Topic topic) {
+        String highest = topic.foreignConfig().get(ARGUMENT + "x-max-priority");
+        return highest != null && !highest.endsWith(":0");
+    }
+
+    /** Whether the size of the ready messages is limited, by dropping messages or by refusing them. */
+    public static boolean hasByteLimit(Topic topic, QueueEntry.Settings settings) {
+        return settings.limits().maxBytes() > 0 || topic.foreignConfig().containsKey(ARGUMENT + "x-max-length-bytes");
+    }
+
+    /** Whether the leader reads every record as it is appended, with or without consumers. */
+    public static boolean isIndexed(Topic topic, QueueEntry.Settings settings) {
+        return (settings.lookAhead() >= FULL_LOOK_AHEAD || settings.limits().isLengthSet() || hasPriorities(topic))
+                && areOn(topic);
+    }
+
+    /** Whether foreign settings have the {@link #EXACT_MARK}. */
+    public static boolean areExact(Map<String, String> foreignConfig) {
+        return foreignConfig.entrySet().containsAll(EXACT_MARK.entrySet());
+    }
 
     /** Until an upgrade is finalised, such a message is discarded when it returns, as in other queues. */
     public static boolean keepLeasedInPurge(ClusterImage image) {
