@@ -14,8 +14,9 @@ final class ApiReferenceTest {
 
     private static String rendered() throws IOException {
         ApiReference page = new ApiReference();
-        for (String file :
-                new String[] {"produce", "fetch", "group", "queue", "admin", "namespace", "access", "common"}) {
+        for (String file : new String[] {
+            "produce", "fetch", "group", "queue", "management", "admin", "namespace", "access", "common"
+        }) {
             page.add(Files.readAllLines(FILES.resolve(file + ".proto")));
         }
         return page.markdown();

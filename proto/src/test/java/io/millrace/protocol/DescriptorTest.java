@@ -16,6 +16,7 @@ import io.millrace.internal.v1.StatusRequest;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateNamespaceRequest;
 import io.millrace.v1.ErrorDetail;
+import io.millrace.v1.ExchangeInfo;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
@@ -55,6 +56,7 @@ class DescriptorTest {
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),
+                        ExchangeInfo.getDescriptor(),
                         QueueCommand.getDescriptor(),
                         OnBehalf.getDescriptor())
                 .map(message -> message.getFile().toProto())

@@ -1,0 +1,26 @@
+package io.millrace.management;
+
+/**
+ * The messages and consumers of a queue, at all brokers.
+ *
+ * @param leader the broker that leads the queue's first partition
+ * @param delivered includes redeliveries
+ */
+public record QueueStatistics(
+        int leader,
+        long ready,
+        long unacked,
+        int consumers,
+        Rate published,
+        Rate delivered,
+        Rate redelivered,
+        Rate acked) {
+    /** A counter of messages, and how fast it has recently grown. */
+    public record Rate(long total, double perSecond) {
+        public static final Rate ZERO = new Rate(0, 0);
+
+        public Rate plus(Rate other) {
+            return new Rate(total + other.total, perSecond + other.perSecond);
+        }
+    }
+}
