@@ -73,6 +73,7 @@ final class Failures {
                     INVALID_QUEUE_NAME,
                     LEASE_EXPIRED,
                     QUEUE_NOT_EMPTY,
+                    QUEUE_IN_EXCLUSIVE_USE,
                     UNKNOWN_NAMESPACE,
                     NAMESPACE_ALREADY_EXISTS,
                     NAMESPACE_NOT_EMPTY -> new InvalidRequestException(fault, cause);

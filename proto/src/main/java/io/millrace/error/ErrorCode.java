@@ -94,7 +94,8 @@ public enum ErrorCode {
             Retry.NEVER,
             "The lease has expired, so the request had no effect. The message is already settled,"
                     + " requeued or leased to another worker."),
-    QUEUE_NOT_EMPTY(85, Retry.NEVER, "The queue contains dead-lettered messages. Use force to delete it anyway.");
+    QUEUE_NOT_EMPTY(85, Retry.NEVER, "The queue contains dead-lettered messages. Use force to delete it anyway."),
+    QUEUE_IN_EXCLUSIVE_USE(86, Retry.NEVER, "An exclusive consumer cannot share its queue with other consumers.");
 
     /** Where to retry a failed request. */
     public enum Retry {

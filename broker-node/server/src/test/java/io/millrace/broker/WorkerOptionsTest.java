@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bound workers, leases ahead, receipts and shares over gRPC. The broker's time advances only when a test says so. */
+/** Bound workers, listeners and shares over gRPC. The broker's time advances only when a test says so. */
 @FullStage
 final class WorkerOptionsTest {
     private static final Duration LEASE = Duration.ofSeconds(9);
@@ -158,8 +158,6 @@ final class WorkerOptionsTest {
                                 .build());
             }
             worker.ack(0, message);
-            assertThat(worker.next(WorkResponse::hasReceipt).getReceipt().getId())
-                    .isEqualTo(7);
             assertThat(worker.next(WorkResponse::hasSettled)
                             .getSettled()
                             .getResults(0)
@@ -208,7 +206,6 @@ final class WorkerOptionsTest {
                 Stream slow = new Stream(hello())) {
             for (int i = 0; i < 10; i++) {
                 fast.ack(0, fast.take());
-                fast.next(WorkResponse::hasReceipt);
                 fast.next(WorkResponse::hasSettled);
             }
             publish(1);
@@ -230,7 +227,7 @@ final class WorkerOptionsTest {
     }
 
     @Test
-    void aRefusedSettlementHasNoReceipt() {
+    void aSettlementForAnUnknownPartitionIsRefused() {
         try (Stream worker = new Stream(hello())) {
             assertThat(worker.welcome.getBound()).isFalse();
             worker.ack(5, worker.take());
@@ -243,19 +240,12 @@ final class WorkerOptionsTest {
     }
 
     @Test
-    void messagesAreLeasedAheadOfTheCreditAndReturnWhenTheWorkerIsSlow() {
+    void nothingIsLeasedAheadOfTheCredit() {
         try (Stream worker = new Stream(hello().setLeaseAhead(true))) {
             for (int offset = 0; offset < 3; offset++) {
                 assertThat(worker.take().getOffset()).isEqualTo(offset);
             }
-            await().until(() -> partition().getLeased() == 5);
-            assertThat(worker.take().getOffset()).isEqualTo(3);
-            await().until(() -> partition().getLeased() == 7);
-            await().until(() -> {
-                time.advance(Duration.ofMillis(100));
-                return partition().getLeased() == 4;
-            });
-            assertReturned(4);
+            assertThat(partition().getLeased()).isEqualTo(3);
         }
     }
 }

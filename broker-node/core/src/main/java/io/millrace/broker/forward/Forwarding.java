@@ -22,6 +22,7 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.tls.PeerTls;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
@@ -265,14 +266,18 @@ public final class Forwarding implements AutoCloseable {
      * Joins a queue at another broker, for a worker that runs in this broker. Faults: SHARD_UNAVAILABLE.
      *
      * @param id the same on each stream of the worker
-     * @param isPolling the worker only requests single messages, and does not count as a consumer
      * @param listener called on network threads
      */
     public QueueDispatch.Session joinQueue(
-            int broker, String queue, UUID id, boolean isPolling, WorkerListener listener) {
+            int broker, String queue, UUID id, WorkerOptions options, WorkerListener listener) {
         ClientCall<WorkRequest, WorkResponse> call =
                 newStream(broker, QueueServiceGrpc.getWorkMethod(), currentOptions());
-        return WorkRelay.begin(broker, call, outcomes, queue, id, isPolling, listener);
+        return WorkRelay.begin(broker, call, outcomes, queue, id, options, listener);
+    }
+
+    public QueueDispatch.Session joinQueue(
+            int broker, String queue, UUID id, boolean isPolling, WorkerListener listener) {
+        return joinQueue(broker, queue, id, WorkerOptions.polling(isPolling), listener);
     }
 
     private <Q, A> StreamRelay<Q, A> relay(int broker, MethodDescriptor<Q, A> method, StreamRelay.Back<A> back) {

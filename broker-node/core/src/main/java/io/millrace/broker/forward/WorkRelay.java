@@ -13,6 +13,7 @@ import io.millrace.broker.queue.worker.RelayMemory;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.record.LogRecord;
@@ -24,12 +25,15 @@ import io.millrace.v1.SettleAs;
 import io.millrace.v1.SettleResult;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -54,8 +58,10 @@ final class WorkRelay implements QueueDispatch.Session {
     @GuardedBy("lock")
     private long lastId;
 
-    /** @param received null: no receipt is wanted */
-    private record Waiter(int settlements, @Nullable Runnable received, Consumer<List<Settled>> answer) {
+    @GuardedBy("lock")
+    private final WorkFallback protocol = new WorkFallback(this::write, this::later);
+
+    private record Waiter(int settlements, Consumer<List<Settled>> answer) {
         void fail(Fault why) {
             answer.accept(Collections.nCopies(settlements, Settled.failed(why)));
         }
@@ -75,7 +81,7 @@ final class WorkRelay implements QueueDispatch.Session {
             Outcomes outcomes,
             String queue,
             UUID id,
-            boolean isPolling,
+            WorkerOptions options,
             WorkerListener listener) {
         WorkRelay relay = new WorkRelay(broker, outcomes, listener);
         StreamObserver<WorkRequest> requests = ClientCalls.asyncBidiStreamingCall(call, relay.new Answers());
@@ -85,7 +91,10 @@ final class WorkRelay implements QueueDispatch.Session {
                         .setQueue(queue)
                         .setSessionId(IdBytes.of(id))
                         .setReserves(true)
-                        .setPolling(isPolling)));
+                        .setPolling(options.isPolling())
+                        .setListener(options.isListener())
+                        .setPriority(options.priority())
+                        .setExclusive(options.isExclusive())));
         return relay;
     }
 
@@ -102,16 +111,39 @@ final class WorkRelay implements QueueDispatch.Session {
     private boolean send(WorkRequest.Builder request) {
         lock.lock();
         try {
-            StreamObserver<WorkRequest> open = requests;
-            if (open != null) {
-                open.onNext(request.build());
+            if (requests != null) {
+                protocol.send(request.build());
             }
-            return open != null;
-        } catch (IllegalStateException e) {
-            return false; // the call has just ended, and reports that
+            return requests != null;
         } finally {
             lock.unlock();
         }
+    }
+
+    private void write(WorkRequest request) {
+        lock.lock();
+        try {
+            if (requests != null) {
+                requests.onNext(request);
+            }
+        } catch (IllegalStateException e) {
+            requests = null; // the call has just ended, and reports that
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Runs a task of the fallback after a delay, with the lock. */
+    private void later(Duration delay, Runnable task) {
+        CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
+                .execute(() -> {
+                    lock.lock();
+                    try {
+                        task.run();
+                    } finally {
+                        lock.unlock();
+                    }
+                });
     }
 
     private void reserved(long id) {
@@ -137,13 +169,20 @@ final class WorkRelay implements QueueDispatch.Session {
     }
 
     @Override
-    public boolean isRemote() {
-        return true;
+    public void cancel() {
+        var unused = send(
+                WorkRequest.newBuilder().setDrain(WorkRequest.Drain.newBuilder().setCancel(true)));
     }
 
     @Override
-    public void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
-        Waiter waiter = new Waiter(wanted.size(), received, answer);
+    public void pull(int messages, long bytes) {
+        var unused = send(WorkRequest.newBuilder()
+                .setPull(WorkRequest.Pull.newBuilder().setMessages(messages).setBytes(bytes)));
+    }
+
+    @Override
+    public void settle(List<Settling> wanted, int messages, long bytes, Consumer<List<Settled>> answer) {
+        Waiter waiter = new Waiter(wanted.size(), answer);
         long id;
         lock.lock();
         try {
@@ -152,24 +191,14 @@ final class WorkRelay implements QueueDispatch.Session {
         } finally {
             lock.unlock();
         }
-        WorkRequest.Settle.Builder settle =
-                WorkRequest.Settle.newBuilder().setId(id).setWantsReceipt(waiter.received() != null);
+        WorkRequest.Settle.Builder settle = WorkRequest.Settle.newBuilder().setId(id);
+        if (messages > 0 || bytes > 0) {
+            settle.setCredit(
+                    WorkRequest.Credit.newBuilder().setMessages(messages).setBytes(bytes));
+        }
         wanted.forEach(one -> settle.addSettlements(settlement(one)));
         if (!send(WorkRequest.newBuilder().setSettle(settle)) && taken(id) != null) {
             waiter.fail(outcomes.broken(broker, Status.UNAVAILABLE.asException()));
-        }
-    }
-
-    private void received(long id) {
-        Waiter waiter;
-        lock.lock();
-        try {
-            waiter = unanswered.get(id);
-        } finally {
-            lock.unlock();
-        }
-        if (waiter != null && waiter.received() != null) {
-            waiter.received().run();
         }
     }
 
@@ -202,10 +231,23 @@ final class WorkRelay implements QueueDispatch.Session {
 
         @Override
         public void onNext(WorkResponse response) {
+            List<WorkResponse> translated;
+            lock.lock();
+            try {
+                translated = protocol.received(response);
+            } finally {
+                lock.unlock();
+            }
+            translated.forEach(this::handle);
+        }
+
+        private void handle(WorkResponse response) {
             switch (response.getMessageCase()) {
                 case WELCOME -> {
                     if (isWelcome) {
                         listener.moved();
+                    } else {
+                        listener.joined();
                     }
                     isWelcome = true;
                 }
@@ -228,8 +270,9 @@ final class WorkRelay implements QueueDispatch.Session {
                     memory.request(
                             response.getReserve().getId(), response.getReserve().getBytes());
                 case DRAINED -> listener.drained();
-                case RECEIPT -> received(response.getReceipt().getId());
-                case PONG, RENEWED, MESSAGE_NOT_SET -> {}
+                case PULLED -> listener.pulled(response.getPulled().getReady());
+                case AVAILABLE -> listener.available();
+                case PONG, RECEIPT, RENEWED, MESSAGE_NOT_SET -> {}
             }
         }
 

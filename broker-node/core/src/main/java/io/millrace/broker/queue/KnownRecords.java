@@ -93,6 +93,11 @@ final class KnownRecords {
         return rows.containsKey(offset);
     }
 
+    /** Whether the lease of a record may write a row. */
+    boolean needsRow(Job job) {
+        return job.facts().priority() > 0 || hasRow(job.offset());
+    }
+
     /** Notes that a record now has a row, without a reason so far. */
     void gotRow(long offset) {
         rows.put(offset, new Row("", 0));

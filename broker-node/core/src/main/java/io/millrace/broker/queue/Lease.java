@@ -11,7 +11,6 @@ final class Lease {
     private @Nullable Worker holder;
     private long endNanos;
     private int underWay;
-    private boolean isWithdrawn;
 
     /** @param holder null: another leader granted the lease, and the worker is not known */
     Lease(Job job, @Nullable Worker holder, int attempt, long endNanos) {
@@ -34,18 +33,15 @@ final class Lease {
         return attempt;
     }
 
+    /** For {@link Leases}, which counts the leases of each holder. */
     void extend(Worker by, long newEndNanos) {
-        if (!isWithdrawn) {
-            holder = by;
-            endNanos = newEndNanos;
-        }
+        holder = by;
+        endNanos = newEndNanos;
     }
 
-    /** Ends the lease now, since its worker has not received the record. Later extensions have no effect. */
-    void withdraw(long nowNanos) {
-        isWithdrawn = true;
+    /** For {@link Leases}. */
+    void unclaim() {
         holder = null;
-        endNanos = nowNanos;
     }
 
     /** Returns when the lease expires if the worker does not settle or extend it. */

@@ -28,14 +28,12 @@ import org.jspecify.annotations.Nullable;
  * @param onRefused called when {@link #takeBack} has to be called again later
  */
 record LeaseEnds(
-        LiveQueue queue,
-        String resource,
-        FeedLog log,
-        KnownRecords known,
-        SettlementWrites writes,
-        Runnable onRefused) {
+        LiveQueue queue, String resource, FeedLog log, KnownRecords known, QueueWriter writer, Runnable onRefused) {
     /** Maximum number of leases that one command ends or renews. */
     private static final int MAX_AT_ONCE = 500;
+
+    /** Maximum number of settlements with a reason of this broker that fit into one command. */
+    private static final int MAX_WITH_REASON = 400;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -106,8 +104,8 @@ record LeaseEnds(
 
     /** Writes settlements whose result no caller waits for. */
     void write(List<Settlement> settlements) {
-        if (!settlements.isEmpty()) {
-            write(settlements, null, outcomes -> {}, fault -> {});
+        for (List<Settlement> some : Lists.partition(settlements, MAX_WITH_REASON)) {
+            write(some, null, outcomes -> {}, fault -> {});
         }
     }
 
@@ -119,8 +117,9 @@ record LeaseEnds(
             known.leases().addTo(touched, one.from(), one.to());
         }
         touched.forEach(Lease::written);
-        writes.add(
+        writer.settle(new WriteDraft.Request(
                 settlements,
+                by == null || by.options().isListener(),
                 outcomes -> {
                     for (int i = 0; i < settlements.size(); i++) {
                         apply(settlements.get(i), outcomes.get(i), by);
@@ -138,7 +137,7 @@ record LeaseEnds(
                     known.leases().lookAt(queue.nanos() + PAUSE_NANOS);
                     onRefused.run();
                     failed.accept(fault);
-                });
+                }));
     }
 
     private void apply(Settlement settlement, Outcome outcome, @Nullable Worker by) {
@@ -157,12 +156,13 @@ record LeaseEnds(
     private void apply(Outcome outcome, @Nullable Worker by) {
         QueueRecord record = outcome.record();
         Lease lease = known.leases().get(record.offset());
-        if (lease == null) {
+        // An outcome is older than the lease if that was refused at first.
+        if (lease == null || (record.state() == State.READY && record.attempt() < lease.attempt())) {
             return;
         }
         if (record.state() == State.LEASED) {
             if (outcome.verdict() == Verdict.DONE && by != null) {
-                lease.extend(by, queue.nanos() + queue.leaseNanos());
+                known.leases().extend(lease, by, queue.nanos() + queue.leaseNanos());
             }
             return;
         }

@@ -1,5 +1,7 @@
 package io.millrace.broker.queue;
 
+import com.google.common.collect.LinkedHashMultiset;
+import com.google.common.collect.Multiset;
 import io.millrace.broker.queue.worker.Worker;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,6 +16,9 @@ final class Leases {
 
     private final Map<Long, Lease> byOffset = new HashMap<>();
 
+    /** The known holder of each lease. */
+    private final Multiset<Worker> holders = LinkedHashMultiset.create();
+
     /** No lease expires before this time. */
     private long nextEndNanos = NEVER;
 
@@ -23,8 +28,45 @@ final class Leases {
     }
 
     void add(Lease lease) {
-        byOffset.put(lease.job().offset(), lease);
+        uncount(byOffset.put(lease.job().offset(), lease));
+        if (lease.holder() != null) {
+            holders.add(lease.holder());
+        }
         lookAt(lease.endNanos());
+    }
+
+    private void uncount(@Nullable Lease lease) {
+        if (lease != null && lease.holder() != null) {
+            holders.remove(lease.holder());
+        }
+    }
+
+    /** Extends a lease, which the worker thereby claims. */
+    void extend(Lease lease, Worker by, long endNanos) {
+        uncount(lease);
+        lease.extend(by, endNanos);
+        holders.add(by);
+    }
+
+    /** Marks the leases of a worker as unclaimed, since their deliveries may have been lost with its stream. */
+    void unclaim(Worker worker) {
+        if (holders.setCount(worker, 0) > 0) {
+            byOffset.values().stream().filter(lease -> lease.holder() == worker).forEach(Lease::unclaim);
+        }
+    }
+
+    /** Whether the holder of some lease is unknown or disconnected. */
+    boolean hasUnclaimed() {
+        return holders.size() < byOffset.size()
+                || !holders.elementSet().stream().allMatch(Worker::isConnected);
+    }
+
+    int countOf(Worker worker) {
+        return holders.count(worker);
+    }
+
+    int size() {
+        return byOffset.size();
     }
 
     /** Adds the existing leases of [from, to) to a list. */
@@ -47,7 +89,9 @@ final class Leases {
     /** Removes and returns a lease; null: there was none. */
     @Nullable
     Lease remove(long offset) {
-        return byOffset.remove(offset);
+        Lease lease = byOffset.remove(offset);
+        uncount(lease);
+        return lease;
     }
 
     boolean isEmpty() {

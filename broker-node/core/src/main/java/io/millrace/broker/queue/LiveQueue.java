@@ -10,14 +10,14 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.CacheMemory;
-import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryCounts;
 import io.millrace.broker.queue.worker.QueueReason;
-import io.millrace.broker.queue.worker.Reservation;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.broker.queue.worker.Workers;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -32,9 +32,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,17 +59,15 @@ final class LiveQueue {
 
     private final UUID topic;
     private final boolean isStrict;
+    private final Shared shared;
     private final Partitions partitions;
     private final CoordinatorThread thread;
-    private final RecordLoader loader;
-    private final CacheMemory cacheMemory;
-    private final Runnable onStall;
+    private final DeliveryCounts counts;
     private final Runnable onDeath;
-    private final Consumer<LiveQueue> onIdle;
     private final Timer nextCheck;
 
-    private final Map<UUID, Worker> workers = new LinkedHashMap<>();
-    private final List<Worker> inTurn = new ArrayList<>();
+    private final Workers workers = new Workers();
+    private final Map<Worker, WorkerSession> listeners = new LinkedHashMap<>();
     private final Map<Integer, PartitionFeed> feeds = new HashMap<>();
     private final List<Runnable> unusedMemory = new ArrayList<>();
 
@@ -75,38 +76,38 @@ final class LiveQueue {
 
     private QueueEntry entry;
     private int connected;
-    private int turn;
+    private int openRequests;
     private int firstFeed;
     private List<Integer> leaders = List.of();
 
     private boolean isClosed;
 
     /**
-     * @param cacheMemory shared by all queues
+     * What all queues of a broker share.
+     *
+     * @param isSuspended whether nothing may be dispatched from a shard
      * @param onStall called when messages of a partition could have been delivered for 5 s, and none was
-     * @param onDeath called when messages may be dead or have expired, and are kept
-     * @param onIdle called when the queue has become {@link #isIdle idle} some time after its last worker
+     * @param onIdle called when a queue has become {@link #isIdle idle} some time after its last worker
      */
-    LiveQueue(
-            Topic topic,
-            QueueEntry entry,
+    record Shared(
             Partitions partitions,
             CoordinatorThread thread,
             RecordLoader loader,
             CacheMemory cacheMemory,
+            IntPredicate isSuspended,
             Runnable onStall,
-            Runnable onDeath,
-            Consumer<LiveQueue> onIdle) {
+            Consumer<LiveQueue> onIdle) {}
+
+    /** @param onDeath called when messages may be dead or have expired, and are kept */
+    LiveQueue(Topic topic, QueueEntry entry, Shared shared, DeliveryCounts counts, Runnable onDeath) {
         this.topic = topic.id();
         this.isStrict = StrictQueues.areOn(topic);
         this.entry = entry;
-        this.partitions = partitions;
-        this.thread = thread;
-        this.loader = loader;
-        this.cacheMemory = cacheMemory;
-        this.onStall = onStall;
+        this.shared = shared;
+        this.partitions = shared.partitions();
+        this.thread = shared.thread();
+        this.counts = counts;
         this.onDeath = onDeath;
-        this.onIdle = onIdle;
         this.nextCheck = thread.timer(this::check);
     }
 
@@ -124,7 +125,15 @@ final class LiveQueue {
 
     /** Returns the budget for records that are read before workers have credit for them. */
     CacheMemory cacheMemory() {
-        return cacheMemory;
+        return shared.cacheMemory();
+    }
+
+    boolean isStrict() {
+        return isStrict;
+    }
+
+    DeliveryCounts counts() {
+        return counts;
     }
 
     QueueEntry.Settings settings() {
@@ -168,18 +177,26 @@ final class LiveQueue {
         boolean wasConnected = worker != null && worker.isConnected();
         if (worker == null) {
             worker = new Worker(session, line);
-            workers.put(session, worker);
-            inTurn.add(worker);
+            workers.add(worker);
         } else {
+            closeListener(worker);
             worker.connected(line);
         }
         connected += wasConnected ? 0 : 1;
         worker.begin(options, thread.nanos());
+        if (options.isListener()) {
+            for (PartitionFeed feed : feeds.values()) {
+                feed.unclaim(worker);
+            }
+        }
         if (before != null) {
             before.end(Fault.of(ErrorCode.CANCELLED, resource(), "The worker reconnected on another stream."));
         }
         follow();
         scheduleCheck();
+        if (isStrict) {
+            turnFor(worker); // other consumers may be eligible now
+        }
         return worker;
     }
 
@@ -189,27 +206,32 @@ final class LiveQueue {
             long lostNanos = thread.nanos();
             worker.lost(lostNanos);
             connected--;
+            closeListener(worker);
             if (workers.size() > MANY_WORKERS && !worker.mayHaveLeases()) {
                 // Clients that only come and go must not pile up workers for a grace period.
-                remove(worker);
+                workers.remove(worker);
                 turnFor(worker);
                 return;
             }
             feeds.values().forEach(feed -> feed.workerLost(worker));
             turnFor(worker);
-            thread.after(GRACE_NANOS, () -> {
-                // The worker may have reconnected and be lost again: then its grace period began at that time.
-                if (!worker.isConnected() && worker.lostNanos() == lostNanos) {
-                    remove(worker);
-                    closeIdle();
-                }
-            });
+            removeAfterGrace(worker, lostNanos);
         }
     }
 
-    private void remove(Worker worker) {
-        workers.remove(worker.session(), worker);
-        inTurn.remove(worker);
+    private void removeAfterGrace(Worker worker, long lostNanos) {
+        thread.after(GRACE_NANOS, () -> {
+            // The worker may have reconnected and be lost again: then its grace period began at that time.
+            if (worker.isConnected() || worker.lostNanos() != lostNanos || isClosed) {
+                return;
+            }
+            if (worker.awaitsMessages()) {
+                removeAfterGrace(worker, lostNanos);
+            } else {
+                workers.remove(worker);
+                closeIdle();
+            }
+        });
     }
 
     /** Runs a turn after a call of a worker: at once, or after the calls that wait for the thread. */
@@ -230,6 +252,9 @@ final class LiveQueue {
             turn();
         }
         worker.drain();
+        if (isStrict || worker.options().isExclusive()) {
+            turnFor(worker); // other consumers may be eligible now
+        }
     }
 
     /** Notes a ping. Three times in a lease, it extends the leases of a bound worker. */
@@ -240,86 +265,36 @@ final class LiveQueue {
         }
     }
 
-    /** Returns messages that a worker has not received. Where another broker leads by now, their leases expire. */
-    void release(List<Delivery> deliveries) {
-        deliveries.stream().collect(Collectors.groupingBy(Delivery::partition)).forEach((partition, some) -> {
-            PartitionFeed feed = feeds.get(partition);
-            if (feed != null) {
-                feed.withdraw(some);
-            }
-        });
-    }
-
     boolean hasWorkers() {
         return connected > 0 && !isClosed;
     }
 
-    int consumers() {
-        return (int) workers.values().stream().filter(Worker::isConsumer).count();
+    Workers workers() {
+        return workers;
     }
 
     /** Whether published messages need handling. Without workers too, messages may expire. */
     boolean isTended() {
         return !isClosed
                 && (hasWorkers()
+                        || openRequests > 0
                         || settings().limits().areSet()
                         || feeds.values().stream().anyMatch(PartitionFeed::awaitsExpiry));
     }
 
     /** Returns how many messages the workers have credit for. */
     int wanted() {
-        long wanted = 0;
-        for (Worker worker : workers.values()) {
-            wanted += worker.wanted();
-        }
-        return (int) Math.min(Integer.MAX_VALUE, wanted);
+        return workers.wanted();
     }
 
-    /** Returns each worker's share of a number of messages, among the workers that have credit. */
-    int share(int messages) {
-        int wanting = 0;
-        for (Worker worker : inTurn) {
-            wanting += worker.wanted() > 0 ? 1 : 0;
-        }
-        return wanting == 0 ? messages : (messages + wanting - 1) / wanting;
-    }
-
-    /** As {@link #wanted}, without the workers that are stuck waiting for memory. */
+    /** Returns how many messages the workers can take now, or in a moment. */
     int deliverable() {
-        long now = thread.nanos();
-        long wanted = 0;
-        for (Worker worker : workers.values()) {
-            wanted += worker.memory().isStarved(now) ? 0 : worker.wanted();
-        }
-        return (int) Math.min(Integer.MAX_VALUE, wanted);
+        return workers.deliverable(thread.nanos());
     }
 
-    /** A worker, and the memory for its next message. */
-    record Receiver(Worker worker, Reservation memory) {}
-
-    /**
-     * Returns the worker that gets the next message: round robin among those with credit and memory. Those without memory
-     * request some, and cause a turn when they get it.
-     *
-     * @param bytes the memory of the message
-     * @param ready the number of messages that wait
-     */
-    @Nullable
-    Receiver next(int bytes, int ready) {
-        for (int i = 0; i < inTurn.size(); i++) {
-            turn = (turn + 1) % inTurn.size();
-            Worker worker = inTurn.get(turn);
-            if (worker.wanted() > 0) {
-                Reservation memory = worker.memory().take(bytes);
-                if (memory != null) {
-                    worker.noteLease();
-                    return new Receiver(worker, memory);
-                }
-                worker.memory()
-                        .request(bytes, Math.min(ready, worker.wanted()), thread.nanos(), thread::run, this::granted);
-            }
-        }
-        return null;
+    /** Requests memory for a worker's next messages. A turn follows when it is granted. */
+    void requestMemory(Worker worker, int bytes, int messages) {
+        worker.memory().request(bytes, messages, thread.nanos(), thread::run, this::granted);
     }
 
     /** Uses the memory that a worker has waited for. Another worker may have taken the message meanwhile. */
@@ -348,12 +323,6 @@ final class LiveQueue {
         for (int i = 0; i < all.size(); i++) {
             all.get(Math.floorMod(firstFeed + i, all.size())).turn();
         }
-    }
-
-    /** Whether {@link #settle} writes a settlement to the log, instead of refusing it. */
-    boolean accepts(Settling wanted) {
-        PartitionFeed feed = feeds.get(wanted.partition());
-        return feed != null && feed.accepts(wanted);
     }
 
     void settle(Worker worker, List<Settling> wanted, Consumer<List<Settled>> answer) {
@@ -398,13 +367,66 @@ final class LiveQueue {
         }
     }
 
+    // ---- listeners
+
+    /** Returns the feed to which the streams of listeners belong; null: there is none now. */
+    @Nullable
+    PartitionFeed listenersFeed() {
+        return feeds.get(0);
+    }
+
+    boolean servesListenersFrom(PartitionFeed feed) {
+        return !listeners.isEmpty() && feed == listenersFeed();
+    }
+
+    void addListener(Worker worker, WorkerSession session) {
+        listeners.put(worker, session);
+    }
+
+    private void closeListener(Worker worker) {
+        WorkerSession session = listeners.remove(worker);
+        if (session != null) {
+            session.close();
+        }
+    }
+
+    void resumeListeners() {
+        List.copyOf(listeners.values()).forEach(WorkerSession::resume);
+    }
+
+    // ---- requests
+
+    boolean hasFeed(int partition) {
+        return feeds.containsKey(partition);
+    }
+
+    /** Runs a request in the feed of a partition, which is started for it if necessary. */
+    <T> CompletableFuture<T> request(int partition, Function<FeedRequests, CompletableFuture<T>> request) {
+        openRequests++;
+        follow();
+        scheduleCheck();
+        PartitionFeed feed = feeds.get(partition);
+        CompletableFuture<T> answer = feed == null
+                ? CompletableFuture.failedFuture(elsewhere(partition).asException())
+                : request.apply(feed.requests());
+        return answer.whenComplete((result, failure) -> openRequests--);
+    }
+
+    boolean isSuspended(int shard) {
+        return shared.isSuspended().test(shard);
+    }
+
+    Stream<PartitionFeed> feedsOn(int shard) {
+        return feeds.values().stream().filter(feed -> feed.term().shard().id() == shard);
+    }
+
     // ---- partitions
 
     /** Applies the current metadata of the queue; null: the queue is deleted. */
     void changed(@Nullable QueueEntry now) {
         if (now == null || now.state() == QueueEntry.State.DELETING) {
             Fault gone = Fault.of(ErrorCode.UNKNOWN_QUEUE, resource(), "The queue was deleted.");
-            List.copyOf(workers.values()).stream()
+            List.copyOf(workers.all()).stream()
                     .filter(Worker::isConnected)
                     .forEach(worker -> worker.line().end(gone));
             close();
@@ -427,12 +449,13 @@ final class LiveQueue {
             PartitionFeed feed = feeds.get(number);
             if (feed != null && !feed.term().equals(term)) {
                 feed.close();
-                feeds.remove(number);
+                remove(feed);
                 feed = null;
                 isMoved = true;
             }
             if (feed == null && term != null && isTended()) {
-                PartitionFeed fresh = new PartitionFeed(this, Objects.requireNonNull(place), term, thread, loader);
+                PartitionFeed fresh =
+                        new PartitionFeed(this, Objects.requireNonNull(place), term, thread, shared.loader());
                 feeds.put(number, fresh);
                 fresh.begin();
                 isMoved = true;
@@ -444,8 +467,9 @@ final class LiveQueue {
         isMoved |= !now.equals(leaders);
         leaders = now;
         if (isMoved) {
-            workers.values().stream()
-                    .filter(Worker::isConnected)
+            resumeListeners();
+            workers.all().stream()
+                    .filter(worker -> worker.isConnected() && !worker.options().isListener())
                     .forEach(worker -> worker.line().moved());
         }
     }
@@ -472,9 +496,17 @@ final class LiveQueue {
         return hasWorkers() ? standing : standing.but(QueueReason.NO_WORKERS);
     }
 
+    private void remove(PartitionFeed closed) {
+        boolean hadListeners = servesListenersFrom(closed);
+        feeds.values().remove(closed);
+        if (hadListeners) {
+            List.copyOf(listeners.values()).forEach(WorkerSession::end);
+        }
+    }
+
     /** Replaces a feed that closed itself because its state may be wrong. */
     void lost(PartitionFeed feed) {
-        feeds.values().remove(feed);
+        remove(feed);
         thread.after(TimeUnit.MILLISECONDS.toNanos(200), this::follow);
     }
 
@@ -490,7 +522,9 @@ final class LiveQueue {
             feeds.forEach(this::watch);
             scheduleCheck();
         } else if (isIdle()) {
-            onIdle.accept(this);
+            shared.onIdle().accept(this);
+        } else {
+            scheduleCheck();
         }
     }
 
@@ -500,7 +534,7 @@ final class LiveQueue {
                     "{} has delivered no messages from partition {} for 5 s, although messages are ready and workers are requesting them",
                     resource(),
                     partition);
-            onStall.run();
+            shared.onStall().run();
         }
     }
 
@@ -520,15 +554,15 @@ final class LiveQueue {
     /** Whether the queue has no workers, no leases and no limits to enforce. */
     boolean isIdle() {
         closeIdle();
-        return !isTended() && workers.isEmpty() && feeds.isEmpty();
+        return !isTended() && workers.size() == 0 && feeds.isEmpty();
     }
 
     void close() {
         isClosed = true;
         feeds.values().forEach(PartitionFeed::close);
         feeds.clear();
-        workers.values().forEach(worker -> worker.memory().release());
+        List.copyOf(listeners.keySet()).forEach(this::closeListener);
+        workers.all().forEach(worker -> worker.memory().release());
         workers.clear();
-        inTurn.clear();
     }
 }

@@ -31,7 +31,7 @@ final class LogScan {
     private final ShardTime shardTime;
     private final RowWatch rows;
     private final KnownRecords known;
-    private final LeaseWrites notes;
+    private final QueueWriter notes;
     private final Runnable onRead;
     private final LogTail tail = new LogTail();
 
@@ -57,7 +57,7 @@ final class LogScan {
             ShardTime shardTime,
             RowWatch rows,
             KnownRecords known,
-            LeaseWrites notes,
+            QueueWriter notes,
             Runnable onRead) {
         this.queue = queue;
         this.log = log;
@@ -160,7 +160,7 @@ final class LogScan {
             return false;
         } else {
             byte[] value = record == null ? null : record.value();
-            JobSelector.measure(
+            JobLoader.measure(
                     known.backlog().add(offset, terms.facts(), value == null ? 0 : value.length, now), record);
         }
         return true;

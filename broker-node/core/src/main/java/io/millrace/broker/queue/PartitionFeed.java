@@ -7,13 +7,12 @@ import io.millrace.broker.queue.source.DelayedRecords;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.RecordSource;
+import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.source.ShardTime;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.source.Watchdog;
 import io.millrace.broker.queue.state.Backlog;
-import io.millrace.broker.queue.state.Job;
-import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
@@ -23,14 +22,12 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Range;
-import io.millrace.replication.state.queue.QueueChange.Settlement;
 import io.millrace.replication.state.queue.QueueMark;
-import io.millrace.replication.state.queue.QueueOrders;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -42,8 +39,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Delivers the messages of a queue on one partition, while this broker leads the partition in one term. It begins with
  * the state in the rows. Each {@link #turn turn} then does all that can be done at that time. The parts do the work:
- * {@link LogScan} finds records; {@link JobSelector}, {@link LeaseWrites} and {@link LeaseStarter} deliver them;
- * {@link LeaseEnds} ends their leases. All of it runs on the queues' thread, except reads of the log.
+ * {@link LogScan} finds records; {@link Dispatcher} assigns them, and {@link Outbox} delivers them; {@link LeaseEnds}
+ * ends their leases; {@link QueueWriter} writes the changes. All of it runs on the queues' thread, except reads of the
+ * log.
  */
 public final class PartitionFeed {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionFeed.class);
@@ -53,8 +51,6 @@ public final class PartitionFeed {
      * number no more are read.
      */
     private static final int MAX_KNOWN = 500_000;
-
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** If shard time is further ahead of its estimate, the scheduled turn comes too late. */
     private static final long SKIP_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
@@ -71,12 +67,13 @@ public final class PartitionFeed {
     private final Backlog backlog;
     private final Leases leases;
     private final DelayedRecords later;
-    private final LeaseWrites writes;
+    private final QueueWriter writes;
     private final LogScan scan;
-    private final JobSelector offering;
-    private final LeaseStarter delivering;
+    private final Dispatcher dispatcher;
+    private final JobLoader bodies;
+    private final Outbox outbox;
     private final LeaseEnds ends;
-    private final DiscardWriter retiring;
+    private final FeedRequests requests;
     private final QueueLimitEnforcer limiting;
     private final RewindReader rewinding;
 
@@ -84,11 +81,10 @@ public final class PartitionFeed {
     private @Nullable PartitionWatch watch;
     private boolean isLive;
 
-    /**
-     * Whether a lease is being written. Records are then on their way to workers, and the log may not contain the lease
-     * yet.
-     */
-    private boolean isLeasing;
+    private boolean isAnnounced;
+
+    /** The outbox's count when unused memory was last released. That waits for the turn after a lease. */
+    private long deliveriesAtRelease;
 
     private long wakeNanos = Leases.NEVER;
 
@@ -106,20 +102,27 @@ public final class PartitionFeed {
         this.backlog = known.backlog();
         this.leases = known.leases();
         this.later = new DelayedRecords(place, queue.id(), log, this::turn);
-        this.writes = new LeaseWrites(log, shardTime, known, later);
+        this.writes = new QueueWriter(queue, log, thread, shardTime, known, later, this::written);
         this.scan = new LogScan(queue, log, source, shardTime, rows, known, writes, this::turn);
-        this.offering = new JobSelector(queue, known, log, source, this::turn);
-        this.delivering = new LeaseStarter(queue, place.id().number(), known, later);
-        this.ends = new LeaseEnds(
-                queue,
-                place.resource(),
-                log,
-                known,
-                new SettlementWrites(queue, log, shardTime, this::turn),
-                () -> wakeUp(thread.nanos()));
-        this.retiring = new DiscardWriter(queue, log, thread);
-        this.limiting = new QueueLimitEnforcer(queue, place, rows, known, scan, retiring);
+        this.dispatcher =
+                new Dispatcher(queue.workers(), backlog, leases, mode(), known::needsRow, queue::requestMemory);
+        this.bodies = new JobLoader(known, log, source, this::turn);
+        this.ends = new LeaseEnds(queue, place.resource(), log, known, writes, () -> wakeUp(thread.nanos()));
+        this.outbox = new Outbox(queue, place.id().number(), known, later, rows, ends, this::ordered);
+        this.requests = new FeedRequests(this, log, new RowCounts(place, queue.id()), rows, known, scan, writes);
+        this.limiting = new QueueLimitEnforcer(queue, place, rows, known, scan, writes);
         this.rewinding = new RewindReader(queue, log, source, thread, this::waitAgain);
+    }
+
+    private Dispatcher.Mode mode() {
+        if (StrictQueues.hasSingleActiveConsumer(place.topic())) {
+            return Dispatcher.Mode.SINGLE_ACTIVE;
+        }
+        return isStrict ? Dispatcher.Mode.ORDERED : Dispatcher.Mode.ALL;
+    }
+
+    FeedRequests requests() {
+        return requests;
     }
 
     LeaderTerm term() {
@@ -173,8 +176,12 @@ public final class PartitionFeed {
     void check() {
         if (isLive && !log.isClosed()) {
             rows.look(this::ordered);
-            // The scan may have paused for discards, and shard time may have made up for an outage.
-            if (!scan.isAtEnd() || shardMicros() - shardTime.micros() > SKIP_MICROS) {
+            // A worker's room may have lapsed, another partition may have served a pull, and shard time may have made
+            // up for an outage.
+            if (!scan.isAtEnd()
+                    || waiting() > 0
+                    || queue.workers().all().stream().anyMatch(Worker::isPulling)
+                    || shardMicros() - shardTime.micros() > SKIP_MICROS) {
                 turn();
             }
         }
@@ -184,7 +191,8 @@ public final class PartitionFeed {
         return TimeUnit.MILLISECONDS.toMicros(place.shard().nowMillis());
     }
 
-    private void ordered(RowWatch.Known now) {
+    /** Applies the rows as they are after an order. */
+    void ordered(RowWatch.Known now) {
         purge(now.returned());
         rewinding.ordered(rows.orders().again());
         backlog.park(now.parked());
@@ -211,9 +219,7 @@ public final class PartitionFeed {
         LongPredicate isGone = offset -> offset < to
                 && !back.contains(offset)
                 && !known.isReturnedSince(offset, rows.orders().purgedMicros());
-        List<Long> gone = new ArrayList<>(backlog.forget(isGone));
-        gone.addAll(writes.forgetLater(isGone));
-        for (long offset : gone) {
+        for (long offset : backlog.forget(isGone)) {
             known.forgotten(offset);
             writes.hole(new Range(offset, offset + 1));
         }
@@ -231,14 +237,12 @@ public final class PartitionFeed {
         takeLater();
         long now = thread.nanos();
         ends.takeBack(now);
+        if (!isStrict || isLoaded()) {
+            dispatcher.elect();
+        }
         limiting.expire(now);
         limiting.shorten(isReadAhead(now));
-        if (!isLeasing && !queue.settings().paused()) {
-            deliver(now);
-        }
-        if (!isLeasing && (writes.hasLater() || (scan.isAtEnd() && writes.hasHoles()))) {
-            lease(List.of(), rows.orders());
-        }
+        serve(now);
         boolean isMoreWanted = isMoreWanted(now);
         if (scan.canReadOn() && (scan.isCatchingUp() || (isMoreWanted && !rewinding.isOn()))) {
             scan.readOn();
@@ -273,15 +277,11 @@ public final class PartitionFeed {
 
     /** Whether enough records are in memory for the queue's look-ahead and for the workers. */
     private boolean isReadAhead(long now) {
-        return backlog.ready(now) >= Math.max(queue.settings().lookAhead(), Math.min(JobSelector.MOST, queue.wanted()));
+        return backlog.ready(now) >= Math.max(queue.settings().lookAhead(), Math.min(Dispatcher.MOST, queue.wanted()));
     }
 
     private boolean isMoreWanted(long now) {
-        return queue.isTended()
-                && !retiring.isBusy()
-                && !isReadAhead(now)
-                && !writes.isBehind()
-                && backlog.size() < MAX_KNOWN;
+        return queue.isTended() && !isReadAhead(now) && !writes.isBehind() && backlog.size() < MAX_KNOWN;
     }
 
     private void wakeUp(long now) {
@@ -301,56 +301,85 @@ public final class PartitionFeed {
 
     // ---- delivery
 
-    private void deliver(long now) {
-        List<Offer> chosen = offering.choose(now);
-        if (!chosen.isEmpty()) {
-            isLeasing = true;
-            QueueOrders chosenUnder = rows.orders();
-            offering.load(chosen, offers -> lease(offers, chosenUnder));
+    /** Dispatches records, and advances the requests. */
+    private void serve(long now) {
+        if (isLoaded() && !isAnnounced) {
+            isAnnounced = true;
+            thread.run(queue::resumeListeners);
+        }
+        if (isLoaded() && !bodies.isLoading()) {
+            requests.startPurge();
+        }
+        requests.startPulls();
+        if (mayDispatch()) {
+            dispatch(now);
+        }
+        if (queue.servesListenersFrom(this)) {
+            requests.endPulls(queue.workers().all(), queue.settings().paused(), now);
+        }
+        requests.answerCounts();
+    }
+
+    /** Only a strict queue has several leases in flight. Others collect credit meanwhile, for larger deliveries. */
+    private boolean mayDispatch() {
+        return !queue.settings().paused()
+                && !queue.isSuspended(place.shard().id())
+                && !isReordering()
+                && !bodies.isLoading()
+                && writes.hasRoom()
+                && (isStrict ? isLoaded() : outbox.isEmpty());
+    }
+
+    private void dispatch(long now) {
+        Dispatcher.Round round = dispatcher.assign(now);
+        if (round.needsSizes()) {
+            bodies.measureNext(Math.max(1, Math.min(Dispatcher.MAX_ROWS, queue.wanted())), now);
+        }
+        if (!round.assigned().isEmpty()) {
+            long purgedMicros = rows.orders().purgedMicros();
+            bodies.load(round.assigned(), loaded -> outbox.add(loaded, purgedMicros));
         }
     }
 
+    private void written() {
+        outbox.send();
+        turn();
+        if (!isLeasing() || outbox.count() != deliveriesAtRelease) {
+            deliveriesAtRelease = outbox.count();
+            queue.releaseUnused();
+        }
+    }
+
+    /** Whether the leases of earlier leaders are known. */
+    boolean isLoaded() {
+        return isLive && !scan.isCatchingUp();
+    }
+
+    /** Whether the head of the queue is about to change. A message that returns to a strict queue keeps its place. */
+    boolean isReordering() {
+        return requests.isPurging() || outbox.isRereading() || (isStrict && writes.hasUncommittedReturn());
+    }
+
+    /** Whether the records below an offset are read, as far as they decide what is delivered next. */
+    boolean hasRead(long end) {
+        return isLoaded() && (scan.cursor() >= end || isReadAhead(thread.nanos()) || backlog.size() >= MAX_KNOWN);
+    }
+
+    /** Returns the number of waiting records among those that are read. */
+    long waiting() {
+        return (long) backlog.size() - backlog.out();
+    }
+
+    /** Whether records are assigned, and not delivered yet. */
     boolean isLeasing() {
-        return isLeasing;
+        return bodies.isLoading() || !outbox.isEmpty();
     }
 
-    private void lease(List<Offer> offers, QueueOrders chosenUnder) {
-        isLeasing = writes.write(offers, leased -> leased(offers, chosenUnder, leased), () -> notLeased(offers));
-    }
-
-    private void leased(List<Offer> offers, QueueOrders chosenUnder, QueueResult.Leased leased) {
-        if (leased.purgedMicros() != chosenUnder.purgedMicros()) {
-            // Some of the records were purged after they were chosen, whether this feed has read the purge or not. Read
-            // the rows to find out which.
-            offers.forEach(Offer::takeBack);
-            List<Job> jobs = offers.stream().map(Offer::job).toList();
-            rows.tell(now -> {
-                putBack(jobs, 0);
-                ordered(now);
-                queue.releaseUnused();
-            });
-            return;
-        }
-        isLeasing = false;
-        List<Settlement> undelivered = delivering.deliver(offers, leased.again());
-        if (!log.isClosed()) {
-            ends.write(undelivered);
-        }
-        turn();
-        queue.releaseUnused();
-    }
-
-    private void notLeased(List<Offer> offers) {
-        offers.forEach(Offer::takeBack);
-        putBack(offers.stream().map(Offer::job).toList(), PAUSE_NANOS);
-        turn();
-        queue.releaseUnused();
-    }
-
-    private void putBack(List<Job> jobs, long pauseNanos) {
-        long due = thread.nanos() + pauseNanos;
-        jobs.forEach(job -> backlog.back(job, job.attempt(), job.failures(), due));
-        isLeasing = false;
+    /** Completes when the records that are assigned now are delivered, or the feed has ended. */
+    CompletableFuture<?> delivered() {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        bodies.afterLoad(() -> writes.afterWrites(() -> done.complete(true)));
+        return done;
     }
 
     // ---- workers
@@ -365,21 +394,12 @@ public final class PartitionFeed {
     }
 
     /** Whether the feed has read enough of the log to write a settlement. */
-    boolean accepts(Settling wanted) {
+    private boolean accepts(Settling wanted) {
         return (!wanted.isRun() && leases.get(wanted.offset()) != null) || (isLive && scan.knows(wanted));
     }
 
-    /** Takes back messages that their worker has not received. As for expired leases, a refused write is retried. */
-    void withdraw(List<Delivery> deliveries) {
-        long now = thread.nanos();
-        for (Delivery delivery : deliveries) {
-            Lease lease = leases.get(delivery.record().offset());
-            if (lease != null && lease.attempt() == delivery.attempt()) {
-                lease.withdraw(now);
-            }
-        }
-        leases.lookAt(now);
-        turn();
+    void unclaim(Worker worker) {
+        leases.unclaim(worker);
     }
 
     void renew(Worker worker, long asOfPing) {
@@ -401,7 +421,7 @@ public final class PartitionFeed {
                 && queue.wanted() > 0
                 && queue.deliverable() == queue.wanted() // waiting for memory is no fault of the queue
                 && backlog.ready(thread.nanos()) > 0;
-        return watchdog.isStalled(couldServe, delivering.count(), thread.machineNanos());
+        return watchdog.isStalled(couldServe, outbox.count(), thread.machineNanos());
     }
 
     /** Returns why nothing is delivered, as far as this partition knows. */
@@ -432,7 +452,7 @@ public final class PartitionFeed {
         }
         if (backlog.out() > 0) {
             // A message that was chosen for a worker is on its way: no worker has it yet.
-            return isLeasing ? QueueReason.BEING_DELIVERED : QueueReason.ALL_LEASED;
+            return isLeasing() ? QueueReason.BEING_DELIVERED : QueueReason.ALL_LEASED;
         }
         if (due != Leases.NEVER) {
             return QueueReason.NOT_DUE;
@@ -463,13 +483,13 @@ public final class PartitionFeed {
         return isStrict
                 && (!isLive
                         || backlog.nextExpiryNanos() != Leases.NEVER
-                        || !retiring.isDone()
+                        || writes.hasUncommittedDiscard()
                         || (!scan.isAtEnd() && !isReadAhead(thread.nanos()) && backlog.size() < MAX_KNOWN));
     }
 
     /** Whether the feed can end without loss: it holds no leases, and has read all records that may be leased. */
     boolean isIdle() {
-        return isLive && !scan.isCatchingUp() && leases.isEmpty() && !isLeasing;
+        return isLive && !scan.isCatchingUp() && leases.isEmpty() && !isLeasing() && writes.isIdle();
     }
 
     /**
@@ -485,7 +505,9 @@ public final class PartitionFeed {
 
     void close() {
         log.close();
-        offering.close();
+        bodies.close();
+        writes.close();
+        requests.close();
         queue.releaseUnused();
         known.recent().clear();
         if (watch != null) {

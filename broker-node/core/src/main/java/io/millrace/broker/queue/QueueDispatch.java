@@ -15,11 +15,16 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.queue.source.RowCounts;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.CacheMemory;
+import io.millrace.broker.queue.worker.DeliveryCounts;
 import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerListener;
@@ -37,6 +42,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,7 +68,13 @@ public final class QueueDispatch {
     private final SelectedTopics limited =
             new SelectedTopics(topic -> topic.queues().values().stream().anyMatch(QueueDispatch::isLimited));
 
-    private final CacheMemory cacheMemory;
+    /** Kept until a queue is deleted. */
+    private final Map<UUID, DeliveryCounts> deliveries = new HashMap<>();
+
+    /** Has a shard once for each transfer of its leadership. */
+    private final List<Integer> suspended = new ArrayList<>();
+
+    private final LiveQueue.Shared shared;
     private TopicSet seen = TopicSet.EMPTY;
     private List<Leader> leaders = List.of();
 
@@ -70,7 +82,14 @@ public final class QueueDispatch {
         this.partitions = partitions;
         this.thread = thread;
         this.loader = loader;
-        this.cacheMemory = new CacheMemory(loader.admission());
+        this.shared = new LiveQueue.Shared(
+                partitions,
+                thread,
+                loader,
+                new CacheMemory(loader.admission()),
+                suspended::contains,
+                stalls::increment,
+                this::forget);
     }
 
     /**
@@ -104,14 +123,36 @@ public final class QueueDispatch {
 
         void pinged(long number);
 
+        /** Requests the messages that are ready now, in place of any credit. Only for listeners, one at a time. */
+        default void pull(int messages, long bytes) {
+            throw new UnsupportedOperationException();
+        }
+
+        /** Voids all credit, and ends a pull. A listener's session remains a consumer. */
         void drain();
 
+        /** As {@link #drain}, and the session is no consumer any more. */
+        default void cancel() {
+            drain();
+        }
+
         /**
-         * @param received called before the answer if the leader writes all the settlements, and does not need this
-         *     session for that any more; a leader of an earlier release does not report it. Null: no receipt is wanted
+         * Settles messages and then grants credit, so that the settlements share a log entry with the next leases.
+         *
          * @param answer called with the results, in order, on the queues' thread
          */
-        void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer);
+        default void settle(List<Settling> wanted, int messages, long bytes, Consumer<List<Settled>> answer) {
+            throw new UnsupportedOperationException();
+        }
+
+        /** Settles messages without granting credit. */
+        default void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {
+            settle(wanted, 0, 0, answer);
+        }
+
+        default void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
+            settle(wanted, answer);
+        }
 
         /** Whether the leader is another process. */
         default boolean isRemote() {
@@ -132,7 +173,7 @@ public final class QueueDispatch {
         caller.require(Operation.READ, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
         QueueEntry entry = entry(topic, queue);
-        WorkerSession session = new WorkerSession(thread, options, line, this::forget);
+        WorkerSession session = new WorkerSession(thread, options, line);
         thread.run(() -> {
             session.begin(live.computeIfAbsent(entry.id(), any -> begin(topic, entry)), id);
             Topic now = partitions.image().topic(topic.id());
@@ -145,16 +186,13 @@ public final class QueueDispatch {
     }
 
     private LiveQueue begin(Topic topic, QueueEntry entry) {
+        DeliveryCounts counts = deliveries.computeIfAbsent(entry.id(), any -> new DeliveryCounts());
         return new LiveQueue(
                 topic,
                 entry,
-                partitions,
-                thread,
-                loader,
-                cacheMemory,
-                stalls::increment,
-                () -> listener.died(topic.namespace().qualify(entry.name())),
-                this::forget);
+                shared,
+                counts,
+                () -> listener.died(topic.namespace().qualify(entry.name())));
     }
 
     private void forget(LiveQueue idle) {
@@ -179,7 +217,7 @@ public final class QueueDispatch {
         QueueEntry entry = entry(topic, queue);
         return thread.call(() -> {
             LiveQueue known = live.get(entry.id());
-            int consumers = known == null ? 0 : known.consumers();
+            int consumers = known == null ? 0 : known.workers().consumers();
             List<QueueReason.Standing> all = new ArrayList<>();
             wanted.within(topic.partitions().size()).forEach(number -> {
                 QueueReason.Standing standing = known == null ? null : known.explain(number);
@@ -189,6 +227,90 @@ public final class QueueDispatch {
                 all.add(standing.withConsumers(consumers));
             });
             return CompletableFuture.completedFuture(all);
+        });
+    }
+
+    /**
+     * Counts the messages of a queue, after earlier settlements and its limits have taken effect. Faults: those of
+     * {@link #explain}; NOT_LEADER unless this broker leads all partitions.
+     */
+    public CompletableFuture<QueueStats> count(Caller caller, String queue) {
+        caller.require(Operation.DESCRIBE, Resource.queue(queue));
+        Topic topic = topic(partitions, caller.qualify(queue));
+        QueueEntry entry = entry(topic, queue);
+        return thread.call(() -> {
+            CompletableFuture<QueueStats> sum = CompletableFuture.completedFuture(QueueStats.NONE);
+            for (Place place : places(topic)) {
+                sum = sum.thenCombine(count(place, entry), QueueStats::plus);
+            }
+            return sum.thenApplyAsync(messages -> messages.plus(workerStats(entry.id())), thread::run);
+        });
+    }
+
+    private CompletableFuture<QueueStats> count(Place place, QueueEntry entry) {
+        LiveQueue known = live.get(entry.id());
+        if (known != null && (known.isTended() || known.hasFeed(place.id().number()))) {
+            return known.request(place.id().number(), FeedRequests::count);
+        }
+        boolean keepsLeased = StrictQueues.areOn(place.topic()) && StrictQueues.keepLeasedInPurge(partitions.image());
+        return CompletableFuture.supplyAsync(() -> new RowCounts(place, entry.id()).all(keepsLeased), loader.readers());
+    }
+
+    private QueueStats workerStats(UUID queue) {
+        LiveQueue known = live.get(queue);
+        DeliveryCounts counts = deliveries.get(queue);
+        return counts == null
+                ? QueueStats.NONE
+                : counts.stats(known == null ? 0 : known.workers().consumers());
+    }
+
+    private List<Place> places(Topic topic) {
+        return IntStream.range(0, topic.partitions().size())
+                .mapToObj(number -> partitions.place(topic, number))
+                .toList();
+    }
+
+    /**
+     * Discards the messages that wait, and returns their number. None of them is delivered after the answer. Faults: as
+     * for {@link #count}.
+     */
+    public CompletableFuture<Long> purge(Caller caller, String queue) {
+        caller.require(Operation.ALTER, Resource.queue(queue));
+        Topic topic = topic(partitions, caller.qualify(queue));
+        QueueEntry entry = entry(topic, queue);
+        return thread.call(() -> {
+            CompletableFuture<Long> sum = CompletableFuture.completedFuture(0L);
+            for (Place place : places(topic)) {
+                LiveQueue known = live.computeIfAbsent(entry.id(), any -> begin(topic, entry));
+                sum = sum.thenCombine(known.request(place.id().number(), FeedRequests::purge), Long::sum);
+            }
+            changed(entry.id(), partitions.image().topic(topic.id())); // after the caller had found it
+            return sum;
+        });
+    }
+
+    /**
+     * Stops dispatch from a shard until {@link #resume}. The future completes when all leased messages are delivered, so
+     * the next leader finds no lease that no worker knows of.
+     */
+    public CompletableFuture<?> suspend(int shard) {
+        thread.run(() -> suspended.add(shard)); // also if the caller gives up the future
+        return thread.call(() -> {
+            return CompletableFuture.allOf(live.values().stream()
+                    .flatMap(queue -> queue.feedsOn(shard))
+                    .map(PartitionFeed::delivered)
+                    .toArray(CompletableFuture<?>[]::new));
+        });
+    }
+
+    /** Ends one {@link #suspend}. Does not block. */
+    public void resume(int shard) {
+        thread.run(() -> {
+            suspended.remove(Integer.valueOf(shard));
+            live.values().stream()
+                    .flatMap(queue -> queue.feedsOn(shard))
+                    .toList()
+                    .forEach(PartitionFeed::turn);
         });
     }
 
@@ -271,6 +393,9 @@ public final class QueueDispatch {
 
     /** @param topic null: it was deleted */
     private void changed(UUID queue, @Nullable Topic topic) {
+        if (topic == null || topic.queueWithId(queue) == null) {
+            deliveries.remove(queue);
+        }
         LiveQueue known = live.get(queue);
         if (known != null) {
             known.changed(topic == null ? null : topic.queueWithId(queue));

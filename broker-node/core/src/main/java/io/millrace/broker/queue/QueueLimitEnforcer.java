@@ -15,7 +15,7 @@ import java.util.List;
  * queues' thread.
  */
 record QueueLimitEnforcer(
-        LiveQueue queue, Place place, RowWatch rows, KnownRecords known, LogScan scan, DiscardWriter retiring) {
+        LiveQueue queue, Place place, RowWatch rows, KnownRecords known, LogScan scan, QueueWriter writer) {
     QueueLimitEnforcer {
         if (StrictQueues.areOn(place.topic())) {
             known.backlog().strict();
@@ -63,7 +63,7 @@ record QueueLimitEnforcer(
     private void retire(Cause cause, List<Job> jobs) {
         jobs.forEach(job -> known.forgotten(job.offset()));
         if (!jobs.isEmpty()) {
-            retiring.add(cause, jobs);
+            writer.retire(cause, jobs);
         }
     }
 }

@@ -36,7 +36,7 @@ final class Settlements {
     }
 
     /**
-     * Settles a lease that has expired. If an earlier leader granted it, or if it was withdrawn, this is not a failure:
+     * Settles a lease that has expired. If an earlier leader granted it, or if it is unclaimed, this is not a failure:
      * the record may have reached no worker. The end of a bound worker's stream is no failure either.
      */
     static Settlement overdue(Lease lease, QueueEntry.Settings settings) {

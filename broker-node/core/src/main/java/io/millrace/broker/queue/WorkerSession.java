@@ -1,13 +1,19 @@
 package io.millrace.broker.queue;
 
 import io.millrace.broker.coordinator.CoordinatorThread;
-import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -16,49 +22,126 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the calls of one stream of a worker to the queues' thread. Calls are dropped once another stream has resumed
- * the worker.
+ * the worker. The stream of a listener belongs to one feed: its calls wait until that is loaded, and it ends with it.
  */
 final class WorkerSession implements QueueDispatch.Session {
+    private static final int MAX_WAITING_CALLS = 20_000;
+
+    /** How long a listener waits for this broker to become the leader. */
+    private static final long LEADER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final CoordinatorThread thread;
     private final WorkerOptions options;
-    private final @Nullable AheadLine ahead;
     private final WorkerListener line;
-    private final Consumer<LiveQueue> onIdle;
 
-    // Used on the queues' thread; null before the first task has run.
+    // Used on the queues' thread:
+
+    private final Deque<Call> waiting = new ArrayDeque<>(1);
+
+    // Null before the first task has run; the worker also if it was refused.
     private @Nullable LiveQueue queue;
     private @Nullable Worker worker;
 
-    /** @param onIdle called when the queue is idle after the worker has left */
-    WorkerSession(CoordinatorThread thread, WorkerOptions options, WorkerListener line, Consumer<LiveQueue> onIdle) {
+    private boolean isJoined;
+    private boolean isClosed;
+
+    /** @param dropped called in place of the task if the stream of a listener has ended */
+    private record Call(BiConsumer<LiveQueue, Worker> task, Consumer<Fault> dropped) {}
+
+    WorkerSession(CoordinatorThread thread, WorkerOptions options, WorkerListener line) {
         this.thread = thread;
         this.options = options;
-        this.ahead = options.leasesAhead() ? new AheadLine(line, thread, this::release) : null;
-        this.line = ahead == null ? line : ahead;
-        this.onIdle = onIdle;
+        this.line = line;
     }
 
     /** Joins the queue. Called on the queues' thread, before all other calls run. */
     void begin(LiveQueue joined, UUID id) {
         queue = joined;
-        worker = joined.join(id, options, line);
-    }
-
-    private void release(List<Delivery> deliveries) {
-        if (queue != null && worker != null) {
-            if (worker.line() == line) {
-                worker.refund(deliveries);
-            }
-            queue.release(deliveries);
+        if (!joined.workers().admits(id, options)) {
+            isClosed = true;
+            line.end(Fault.of(
+                    ErrorCode.QUEUE_IN_EXCLUSIVE_USE,
+                    joined.resource(),
+                    options.isExclusive()
+                            ? "The queue already has a consumer, so it cannot get an exclusive one. Cancel the others first."
+                            : "The queue has an exclusive consumer. Try again after it is cancelled."));
+            return;
+        }
+        Worker known = joined.join(id, options, line);
+        worker = known;
+        if (!options.isListener()) {
+            line.joined();
+            return;
+        }
+        joined.addListener(known, this);
+        resume();
+        if (!isJoined) {
+            thread.after(LEADER_NANOS, () -> {
+                if (!isJoined) {
+                    end();
+                }
+            });
         }
     }
 
+    /** Runs the waiting calls of a listener, if its feed is loaded. */
+    void resume() {
+        LiveQueue joined = Objects.requireNonNull(queue);
+        PartitionFeed feed = joined.listenersFeed();
+        if (feed == null || isClosed) {
+            return;
+        }
+        if (!isJoined) {
+            isJoined = true;
+            line.joined();
+        }
+        while (feed.isLoaded() && !waiting.isEmpty()) {
+            waiting.remove().task().accept(joined, Objects.requireNonNull(worker));
+        }
+    }
+
+    /** Ends the stream of a listener, after the deliveries that are on their way. The listener then joins again. */
+    void end() {
+        if (!isClosed) {
+            close();
+            Objects.requireNonNull(worker).finish(() -> {
+                left();
+                line.end(ended());
+            });
+        }
+    }
+
+    /** Drops the waiting and all further calls of a listener. */
+    void close() {
+        isClosed = true;
+        while (!waiting.isEmpty()) {
+            waiting.remove().dropped().accept(ended());
+        }
+    }
+
+    private Fault ended() {
+        return Fault.of(
+                ErrorCode.QUEUE_NOT_READY,
+                Objects.requireNonNull(queue).resource(),
+                "The broker no longer serves the queue on this stream. Open a new stream to the queue's leader.");
+    }
+
     private void run(BiConsumer<LiveQueue, Worker> task) {
+        run(new Call(task, fault -> {}));
+    }
+
+    private void run(Call call) {
         thread.run(() -> {
-            LiveQueue joined = queue;
-            Worker known = worker;
-            if (joined != null && known != null && known.line() == line) {
-                task.accept(joined, known);
+            if (isClosed) {
+                call.dropped().accept(ended());
+            } else if (options.isListener()) {
+                waiting.add(call);
+                resume();
+                if (waiting.size() > MAX_WAITING_CALLS) {
+                    end();
+                }
+            } else if (queue != null && worker != null && worker.line() == line) {
+                call.task().accept(queue, worker);
             }
         });
     }
@@ -66,9 +149,18 @@ final class WorkerSession implements QueueDispatch.Session {
     @Override
     public void credit(int messages, long bytes) {
         run((joined, known) -> {
-            known.credit(ahead == null ? messages : ahead.credit(messages), bytes);
+            known.credit(messages, bytes);
             joined.turnFor(known);
         });
+    }
+
+    @Override
+    public void pull(int messages, long bytes) {
+        if (!options.isListener()) {
+            throw Faults.invalid("", "Pull requires a stream with the listener option. Grant credit instead.");
+        }
+        run((joined, known) ->
+                Objects.requireNonNull(joined.listenersFeed()).requests().pull(known, messages, bytes));
     }
 
     @Override
@@ -78,34 +170,36 @@ final class WorkerSession implements QueueDispatch.Session {
 
     @Override
     public void drain() {
+        run(LiveQueue::drain);
+    }
+
+    @Override
+    public void cancel() {
         run((joined, known) -> {
-            if (ahead != null) {
-                ahead.drain();
-            }
+            known.stop();
             joined.drain(known);
         });
     }
 
     @Override
-    public void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
-        run((joined, known) -> {
-            if (received != null && wanted.stream().allMatch(joined::accepts)) {
-                received.run();
-            }
-            joined.settle(known, wanted, answer);
-        });
+    public void settle(List<Settling> wanted, int messages, long bytes, Consumer<List<Settled>> answer) {
+        run(new Call(
+                (joined, known) -> {
+                    joined.settle(known, wanted, answer);
+                    if (messages > 0 || bytes > 0) {
+                        known.credit(messages, bytes);
+                        joined.turnFor(known);
+                    }
+                },
+                fault -> answer.accept(Collections.nCopies(wanted.size(), Settled.failed(fault)))));
     }
 
     @Override
     public void left() {
-        run((joined, known) -> {
-            joined.left(known, line);
-            Consumer<LiveQueue> idle = onIdle; // the timer must not keep this session in memory
-            thread.after(LiveQueue.GRACE_NANOS + TimeUnit.SECONDS.toNanos(1), () -> {
-                if (joined.isIdle()) {
-                    idle.accept(joined);
-                }
-            });
+        thread.run(() -> {
+            if (queue != null && worker != null) {
+                queue.left(worker, line);
+            }
         });
     }
 }

@@ -295,7 +295,6 @@ final class QueueRig implements AutoCloseable {
             session.settle(
                     List.of(Settling.of(
                             kind, delivery.partition(), delivery.record().offset(), delivery.attempt(), delayMillis)),
-                    null,
                     answer::complete);
             return answer;
         }

@@ -7,10 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.queue.worker.Delivery;
-import io.millrace.broker.queue.worker.LeasesAhead;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
-import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.record.RecordHeader;
 import io.millrace.replication.local.LocalReplicatedLog.Hook;
 import io.millrace.replication.local.LocalReplicatedLog.Step;
@@ -119,43 +117,6 @@ class WaitingMessagesTest {
             other.join();
             List<Delivery> next = List.of(worker.next(), worker.next());
             assertThat(next).anyMatch(one -> one.partition() == 0 && one.attempt() == 2);
-        }
-    }
-
-    @Test
-    void aMessageLeasedAheadForABoundWorkerReturnsAlthoughItsReleaseIsRefused() throws Exception {
-        Hook hook = (step, proposal) -> {
-            if (step == Step.PROPOSED) {
-                awaitLatch(gate);
-            }
-            return Verdict.GO_ON;
-        };
-        try (QueueRig rig = new QueueRig(directory, 2, PATIENT, hook)) {
-            for (int i = 0; i < 3; i++) {
-                rig.append(0, null);
-            }
-            QueueRig.Hands worker = rig.worker(new WorkerOptions(false, true, true));
-            await().until(() -> rig.explain().get(0).reason() == QueueReason.WORKERS_BUSY);
-            AtomicInteger deliveries = new AtomicInteger();
-            rig.onDelivery = () -> {
-                if (deliveries.incrementAndGet() == 2) {
-                    gate = new CountDownLatch(1);
-                    var unused = rig.purging(1); // the disk is slow
-                }
-            };
-            worker.credit(1).credit(1); // the second credit leases one message ahead
-            worker.next();
-            worker.next();
-            long overdue = System.nanoTime() + LeasesAhead.MAX_WAIT.toNanos();
-            await().until(() -> System.nanoTime() - overdue > 0);
-            worker.credit(0); // releases it, unless the timer has
-            rig.explain();
-            rig.skip(Duration.ofSeconds(11));
-            gate.countDown();
-
-            assertThat(rig.worker().credit(1).next())
-                    .extracting(one -> one.record().offset(), Delivery::failures)
-                    .containsExactly(2L, 0);
         }
     }
 

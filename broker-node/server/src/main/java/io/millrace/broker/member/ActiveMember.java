@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -68,6 +69,7 @@ public final class ActiveMember implements AutoCloseable {
             ReplicaCopies copies,
             MetadataView view,
             MetadataShard metadata,
+            QueueDispatch queues,
             LeaderClient leaders,
             ReplicaCheck replicaCheck,
             LongSupplier nanos,
@@ -76,12 +78,13 @@ public final class ActiveMember implements AutoCloseable {
         this.own = own;
         this.view = view;
         int self = membership.self().broker();
-        new ReplicaCalls(membership.self(), own, copies, view, nanos).register(leaders.handlers());
+        LeaderTransfers transfers = new LeaderTransfers(own, queues);
+        new ReplicaCalls(membership.self(), own, transfers, copies, view, nanos).register(leaders.handlers());
         this.calls = new MemberCalls(membership, own, leaders.handlers(), replicaCheck, this::moveFailures, nanos);
         this.follower = new MetadataFollower(
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, membership.leaders(), membership.peers(), self, nanos);
-        this.balance = new LeaderBalance(self, own, view::image, broker -> presence(broker, nanos), nanos);
+        this.balance = new LeaderBalance(self, own, transfers, view::image, broker -> presence(broker, nanos), nanos);
         this.search = new LeaderSearch(
                 self,
                 membership.member().seeds(),

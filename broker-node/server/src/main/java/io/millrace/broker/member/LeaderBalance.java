@@ -60,6 +60,7 @@ final class LeaderBalance {
     private final int self;
     private final OpenShards shards;
     private final OwnReplicas own;
+    private final LeaderTransfers transfers;
     private final Supplier<ClusterImage> image;
     private final IntFunction<Presence> presence;
     private final LongSupplier nanos;
@@ -79,12 +80,14 @@ final class LeaderBalance {
     LeaderBalance(
             int self,
             OwnReplicas own,
+            LeaderTransfers transfers,
             Supplier<ClusterImage> image,
             IntFunction<Presence> presence,
             LongSupplier nanos) {
         this.self = self;
         this.shards = own.shards();
         this.own = own;
+        this.transfers = transfers;
         this.image = image;
         this.presence = presence;
         this.nanos = nanos;
@@ -144,7 +147,7 @@ final class LeaderBalance {
     private boolean transfer(int shard, RaftVoter target, long timeoutMillis) {
         long start = nanos.getAsLong();
         try {
-            shards.raft().transfer(shard, target, timeoutMillis).get(timeoutMillis + 500, TimeUnit.MILLISECONDS);
+            transfers.transfer(shard, target, timeoutMillis).get(timeoutMillis + 500, TimeUnit.MILLISECONDS);
             LOG.info(
                     "Transferred leadership of shard {} to broker {} in {} ms",
                     shard,

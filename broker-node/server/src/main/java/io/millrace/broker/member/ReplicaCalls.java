@@ -31,7 +31,13 @@ import java.util.function.LongSupplier;
  *
  * @param self this broker
  */
-record ReplicaCalls(Peer self, OwnReplicas own, ReplicaCopies copies, MetadataView view, LongSupplier nanos) {
+record ReplicaCalls(
+        Peer self,
+        OwnReplicas own,
+        LeaderTransfers transfers,
+        ReplicaCopies copies,
+        MetadataView view,
+        LongSupplier nanos) {
     void register(PeerHandlers handlers) {
         handlers.register(PeerServiceGrpc.getOpenReplicaMethod(), this::open);
         handlers.register(PeerServiceGrpc.getCloseReplicaMethod(), this::close);
@@ -81,7 +87,7 @@ record ReplicaCalls(Peer self, OwnReplicas own, ReplicaCopies copies, MetadataVi
     private HandOverResponse transferLeadership(HandOverRequest request, long deadlineNanos) {
         int shard = request.getShard();
         RaftVoter to = StatusCodec.voter(request.getTo());
-        await(own.shards().raft().transfer(shard, to, millisUntil(deadlineNanos)), shard, deadlineNanos);
+        await(transfers.transfer(shard, to, millisUntil(deadlineNanos)), shard, deadlineNanos);
         return HandOverResponse.getDefaultInstance();
     }
 

@@ -186,6 +186,7 @@ final class ClusterMember implements ClusterRole {
                         copies,
                         host.view(),
                         core.metadata(),
+                        core.queues().dispatch(),
                         leaders,
                         built.replicaCheck(),
                         host.nanos(),

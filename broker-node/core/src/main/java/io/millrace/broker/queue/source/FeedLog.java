@@ -7,10 +7,14 @@ import io.millrace.broker.queue.PartitionFeed;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -59,8 +63,28 @@ public final class FeedLog {
      * {@code lost} was called before
      */
     public void write(QueueChange change, Consumer<QueueResult> then, Consumer<Fault> refused) {
-        var written = place.shard()
-                .execute(new ShardCommand.OnQueue(place.id(), queue, change), thread.deadline(WRITE_NANOS));
+        writeTogether(List.of(new Write(change, then, refused)));
+    }
+
+    /** The arguments of {@link #write}. */
+    record Write(QueueChange change, Consumer<QueueResult> then, Consumer<Fault> refused) {}
+
+    /** Writes changes in their order, in one entry if they fit. Each of them may be refused by itself. */
+    void writeTogether(List<Write> writes) {
+        List<ShardCommand<?>> commands = new ArrayList<>();
+        writes.forEach(one -> commands.add(new ShardCommand.OnQueue(place.id(), queue, one.change())));
+        var results = place.shard().executeTogether(commands, thread.deadline(WRITE_NANOS));
+        for (int i = 0; i < writes.size(); i++) {
+            await(results.get(i), writes.get(i).then(), writes.get(i).refused());
+        }
+    }
+
+    /** Reports that the feed cannot continue. */
+    void fail(String why) {
+        lost.accept(why);
+    }
+
+    private void await(CompletableFuture<CommandResult> written, Consumer<QueueResult> then, Consumer<Fault> refused) {
         thread.whenComplete(written, (result, failure) -> {
             if (failure != null) {
                 Fault fault = Waiting.faultOf(failure, place.resource());
@@ -68,7 +92,7 @@ public final class FeedLog {
                     lost.accept(fault.message());
                 }
                 refused.accept(fault);
-            } else if (result.result() instanceof ShardCommand.QueueChanged changed
+            } else if (result instanceof ShardCommand.QueueChanged changed
                     && !(changed.result() instanceof QueueResult.Unknown)) {
                 runOrRestart(() -> then.accept(changed.result()));
             } else {
@@ -115,7 +139,7 @@ public final class FeedLog {
      * Runs a task that must complete. After a task that fails halfway the feed would wait for ever, so it has to
      * restart.
      */
-    private void runOrRestart(Runnable task) {
+    void runOrRestart(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException e) {

@@ -1,7 +1,10 @@
 package io.millrace.broker.queue.worker;
 
+import com.google.common.math.LongMath;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A worker of a queue, across all its streams to this broker. Used on the queues' thread. */
 public final class Worker {
@@ -9,6 +12,9 @@ public final class Worker {
     private static final int MAX_MESSAGES = 10_000;
 
     private static final long MAX_BYTES = 64 << 20;
+
+    /** How long a listener may take to grant the credit that its client has room for. */
+    private static final long GRANT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final UUID session;
     private final AckRate ackRate = new AckRate();
@@ -26,8 +32,34 @@ public final class Worker {
     private WorkerOptions options = WorkerOptions.DEFAULT;
     private long renewedNanos;
 
-    /** Whether the worker has taken back its credit, and has granted none since. */
+    /** Whether the worker has stopped consuming. */
     private boolean isStopped;
+
+    private boolean isEligible = true;
+    private long lastTurn;
+
+    /** How many of the messages on their way were assigned to a stream that has ended. */
+    private int stranded;
+
+    private Pull pull = Pull.NONE;
+    private long pullEnd;
+
+    /** Whether the last pull got fewer messages than it asked for. */
+    private boolean isPullUnfilled;
+
+    /** Since when the listener has owed byte credit or a pull; null: it owes none. */
+    private @Nullable Long owingSinceNanos;
+
+    private @Nullable Runnable onArrival;
+
+    private enum Pull {
+        NONE,
+        /** The pull has no credit yet, or none any more. */
+        WAITING,
+        ACTIVE,
+        /** The worker is to be told when a message is ready. */
+        ANSWERED
+    }
 
     public Worker(UUID session, WorkerListener line) {
         this.session = session;
@@ -55,6 +87,14 @@ public final class Worker {
         voidCredit();
         memory = new WorkerMemory(newLine.window());
         lastPing = 0;
+        streamEnded();
+    }
+
+    private void streamEnded() {
+        stranded = onTheWay;
+        pull = Pull.NONE;
+        isDraining = false;
+        onArrival = null;
     }
 
     private void voidCredit() {
@@ -77,6 +117,7 @@ public final class Worker {
         lostNanos = nowNanos;
         messages = 0;
         memory.release();
+        streamEnded();
     }
 
     public void noteLease() {
@@ -96,6 +137,10 @@ public final class Worker {
     public void begin(WorkerOptions streamOptions, long nowNanos) {
         options = streamOptions;
         renewedNanos = nowNanos;
+    }
+
+    public WorkerOptions options() {
+        return options;
     }
 
     /** Whether the worker's leases are bound to its stream. */
@@ -122,30 +167,108 @@ public final class Worker {
     }
 
     public void credit(int moreMessages, long moreBytes) {
-        isStopped = false;
+        isPullUnfilled = false;
+        owingSinceNanos = moreBytes > 0 ? null : owingSinceNanos;
+        isStopped &= options.isListener();
         messages = Math.min(MAX_MESSAGES, messages + moreMessages);
-        bytes = Math.min(MAX_BYTES, bytes + moreBytes);
+        bytes = Math.min(MAX_BYTES, LongMath.saturatedAdd(bytes, moreBytes));
     }
 
-    /** Returns the credit in bytes of delivered messages that the worker has not received. */
-    public void refund(List<Delivery> deliveries) {
-        deliveries.forEach(one -> bytes = Math.min(MAX_BYTES, bytes + Delivery.sizeOf(one.record())));
+    /**
+     * Begins a pull, and returns the task that grants its credit.
+     *
+     * @param end the pull waits for the records below this offset
+     */
+    public Runnable pull(int pulledMessages, long pulledBytes, long end) {
+        voidCredit();
+        pull = Pull.WAITING;
+        pullEnd = end;
+        int begunIn = period;
+        return () -> {
+            if (begunIn == period && pull == Pull.WAITING) {
+                pull = Pull.ACTIVE;
+                credit(pulledMessages, pulledBytes);
+            }
+        };
+    }
+
+    /** Whether the worker's credit is that of a pull. */
+    public boolean isPulling() {
+        return pull == Pull.ACTIVE;
+    }
+
+    public long pullEnd() {
+        return pullEnd;
+    }
+
+    /** Voids the rest of a pull, and answers it. */
+    public void endPull(long ready) {
+        isPullUnfilled = messages > 0 && isConsumer();
+        voidCredit();
+        pull = Pull.ANSWERED;
+        line.pulled(ready);
+    }
+
+    /** Tells the worker that a message is ready, once after each pull. */
+    public void available() {
+        if (pull == Pull.ANSWERED && isEligible) {
+            pull = Pull.NONE;
+            line.available();
+        }
     }
 
     /** Voids all credit. The worker is notified when no message is on its way to it. */
     public void drain() {
         voidCredit();
         isDraining = true;
+        isPullUnfilled = false;
+        isStopped |= !options.isListener();
+        pull = isPulling() ? Pull.WAITING : pull;
+        arrived(0);
+    }
+
+    /** Ends the worker's part as a consumer. */
+    public void stop() {
         isStopped = true;
+    }
+
+    /** Voids all credit, and runs a task when no message is on its way, unless the stream ends before. */
+    public void finish(Runnable task) {
+        voidCredit();
+        pull = Pull.NONE;
+        onArrival = task;
         arrived(0);
     }
 
     private void arrived(int count) {
         onTheWay -= count;
-        if (isDraining && onTheWay == 0) {
+        stranded = Math.max(0, stranded - count);
+        if (onTheWay > 0) {
+            return;
+        }
+        if (isDraining) {
             isDraining = false;
+            if (pull == Pull.WAITING) {
+                pull = Pull.ANSWERED;
+                line.pulled(0);
+            }
             line.drained();
         }
+        Runnable task = onArrival;
+        onArrival = null;
+        if (task != null) {
+            task.run();
+        }
+    }
+
+    /** Whether messages are assigned to the worker, and not delivered yet. */
+    public boolean awaitsMessages() {
+        return onTheWay > 0;
+    }
+
+    /** Whether some of these were assigned to a stream that has ended. */
+    public boolean hasStrandedMessages() {
+        return stranded > 0;
     }
 
     public void deliver(long asOfPing, List<Delivery> deliveries) {
@@ -161,7 +284,21 @@ public final class Worker {
 
     /** Returns how many messages the worker has credit for. */
     public int wanted() {
-        return isConnected && bytes > 0 ? (int) messages : 0;
+        return isConnected && isEligible && bytes > 0 ? (int) messages : 0;
+    }
+
+    /** Returns how many messages the worker can take now, or as soon as its listener has granted bytes or pulled again. */
+    int room(long nowNanos) {
+        if (!isConnected || !isEligible || memory.isStarved(nowNanos)) {
+            return 0;
+        }
+        int room = isPullUnfilled ? 1 : (int) messages;
+        if (!options.isListener() || bytes > 0 || room == 0) {
+            return wanted();
+        }
+        long since = owingSinceNanos == null ? nowNanos : owingSinceNanos;
+        owingSinceNanos = pull == Pull.ANSWERED ? null : since;
+        return nowNanos - since <= GRANT_NANOS ? room : 0;
     }
 
     /** Takes a message from the credit. Any credit in bytes is enough for a message of any size. */
@@ -169,6 +306,7 @@ public final class Worker {
         messages--;
         bytes -= size;
         onTheWay++;
+        noteLease();
     }
 
     /**
@@ -191,6 +329,19 @@ public final class Worker {
     /** Returns the number of messages that the worker gets in its turn, if that exceeds its share: see {@link AckRate}. */
     public int deliverySize(long nowNanos) {
         return ackRate.deliverySize(nowNanos);
+    }
+
+    /** Sets whether the queue's rules for consumers let the worker use its credit. */
+    public void eligible(boolean isEligibleNow) {
+        isEligible = isEligibleNow;
+    }
+
+    long lastTurn() {
+        return lastTurn;
+    }
+
+    void hadTurn(long number) {
+        lastTurn = number;
     }
 
     public void pinged(long number) {

@@ -10,6 +10,9 @@ public interface WorkerListener {
         return DeliveryWindow.UNLIMITED;
     }
 
+    /** The leader has admitted the stream. Precedes all deliveries. */
+    default void joined() {}
+
     /**
      * Takes messages for the worker. The line closes the {@link Delivery#memory} of each, once it is sent or dropped.
      *
@@ -23,6 +26,16 @@ public interface WorkerListener {
      * @param extended of one partition; not empty
      */
     default void renewed(long asOfPing, List<Settling> extended) {}
+
+    /**
+     * Answers a pull, after its deliveries.
+     *
+     * @param ready the number of messages that still wait; -1: the leader runs an earlier release, and does not say
+     */
+    default void pulled(long ready) {}
+
+    /** A message is ready for this worker. Called at most once after each {@link #pulled}. */
+    default void available() {}
 
     /** No further delivery comes until there is new credit. */
     void drained();

@@ -142,6 +142,7 @@ public final class Errors {
                     GROUP_HAS_MEMBERS,
                     LEASE_EXPIRED,
                     QUEUE_NOT_EMPTY,
+                    QUEUE_IN_EXCLUSIVE_USE,
                     NAMESPACE_NOT_EMPTY -> Status.FAILED_PRECONDITION;
             case NOT_LEADER, SHARD_UNAVAILABLE, STOPPING, TOPIC_NOT_READY, GROUP_NOT_READY, QUEUE_NOT_READY ->
                 Status.UNAVAILABLE;

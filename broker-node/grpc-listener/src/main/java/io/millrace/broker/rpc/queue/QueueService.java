@@ -25,6 +25,7 @@ import io.millrace.broker.queue.admin.QueueBrowser;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueHistory;
 import io.millrace.broker.queue.source.Loaded;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.ClientStream;
@@ -341,6 +342,25 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                     QueueEntry.resource(request.getQueue()),
                     "A reason filter can be used only when purging dead messages.");
         }
+        Caller caller = Callers.current();
+        Topic topic = partitions.image().queueTopic(caller.qualify(request.getQueue()));
+        boolean isWhole = partition <= 0
+                && !request.getDryRun()
+                && StartPoints.of(request.getBefore(), new Fetches.StartPoint.AtEnd())
+                        instanceof Fetches.StartPoint.AtEnd;
+        if (isWhole
+                && topic != null
+                && StrictQueues.areOn(topic)
+                && topic.partitions().size() == 1
+                && partitions.routes().elsewhere(Partitions.shardOf(topic, 0), "") == null) {
+            return caller.change(Operation.ALTER, Resource.queue(request.getQueue()))
+                    .with("purge")
+                    .get(() -> Waiting.await(
+                            queues.dispatch().purge(caller, request.getQueue()),
+                            QueueEntry.resource(request.getQueue()),
+                            deadlines.ofCall(),
+                            deadlines.nanos()));
+        }
         return new QueueHistory(admin())
                 .purge(
                         Callers.current(),
@@ -422,6 +442,14 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             Topic topic = admin().get(Callers.current(), request.getQueue()).topic();
             ExplainQueueResponse.Builder response = ExplainQueueResponse.newBuilder();
             found.forEach(one -> response.addPartitions(reason(topic, one)));
+            if (request.getWithCounts()) {
+                response.setCounts(Waiting.await(
+                                queues.dispatch().count(Callers.current(), request.getQueue()),
+                                resource,
+                                deadlines.ofCall(),
+                                deadlines.nanos())
+                        .toWire());
+            }
             return response.build();
         });
     }

@@ -54,6 +54,9 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
     private volatile boolean isBound;
     private volatile DeliveryWindow window = DeliveryWindow.UNLIMITED;
 
+    /** Set for a worker that needs to know whether it was admitted. */
+    private volatile @Nullable WorkResponse welcomeWhenJoined;
+
     @GuardedBy("lock")
     private int unanswered;
 
@@ -126,13 +129,22 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
                         reserve -> send(
                                 WorkResponse.newBuilder().setReserve(reserve).build()))
                 : newWindow(Lane.SOCKET);
-        send(welcome(known));
+        if (hello.getListener() || hello.getExclusive()) {
+            welcomeWhenJoined = welcome(known);
+        } else {
+            send(welcome(known));
+        }
         QueueDispatch.Session joined = queues.dispatch()
                 .join(
                         caller,
                         known.queue().name(),
                         id,
-                        new WorkerOptions(hello.getPolling(), isBound, hello.getLeaseAhead()),
+                        new WorkerOptions(
+                                hello.getPolling(),
+                                isBound,
+                                hello.getListener(),
+                                hello.getPriority(),
+                                hello.getExclusive()),
                         this);
         session = joined;
         if (isEnded()) {
@@ -148,6 +160,7 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
                         .setLeaseMillis(known.queue().settings().leaseMillis())
                         .setGraceMillis(QueueDispatch.GRACE.toMillis())
                         .setBound(isBound)
+                        .setSupportsListeners(true)
                         .addAllOthers(others.values())
                         .addAllOtherIds(others.keySet()))
                 .build();
@@ -157,11 +170,7 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
         switch (request.getMessageCase()) {
             case CREDIT -> {
                 WorkRequest.Credit credit = request.getCredit();
-                if (credit.getMessages() < 0 || credit.getBytes() < 0) {
-                    throw Faults.invalid(
-                            "",
-                            "The flow control credit must not be negative. To withdraw credit, send a Drain message.");
-                }
+                checkCredit(credit.getMessages(), credit.getBytes());
                 worker.credit(credit.getMessages(), credit.getBytes());
             }
             case SETTLE -> settle(worker, request.getSettle());
@@ -172,7 +181,18 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
                         .setPong(WorkResponse.Pong.newBuilder().setNumber(number))
                         .build());
             }
-            case DRAIN -> worker.drain();
+            case PULL -> {
+                WorkRequest.Pull pull = request.getPull();
+                checkCredit(pull.getMessages(), pull.getBytes());
+                worker.pull(pull.getMessages(), pull.getBytes());
+            }
+            case DRAIN -> {
+                if (request.getDrain().getCancel()) {
+                    worker.cancel();
+                } else {
+                    worker.drain();
+                }
+            }
             case RESERVED -> {
                 if (window instanceof RelayedWindow relayed) {
                     relayed.reserved(request.getReserved().getId());
@@ -195,6 +215,8 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
         }
         List<Settling> wanted =
                 settle.getSettlementsList().stream().map(QueueWire::settling).toList();
+        WorkRequest.Credit credit = settle.getCredit();
+        checkCredit(credit.getMessages(), credit.getBytes());
         count(1, count);
         Consumer<List<Settled>> answer = results -> {
             WorkResponse.Settled.Builder settled =
@@ -204,13 +226,13 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
             count(-1, -count);
             readOn();
         };
-        if (settle.getWantsReceipt()) {
-            WorkResponse receipt = WorkResponse.newBuilder()
-                    .setReceipt(WorkResponse.Receipt.newBuilder().setId(settle.getId()))
-                    .build();
-            worker.settle(wanted, () -> reply(receipt), answer);
-        } else {
-            worker.settle(wanted, null, answer);
+        worker.settle(wanted, credit.getMessages(), credit.getBytes(), answer);
+    }
+
+    private static void checkCredit(int messages, long bytes) {
+        if (messages < 0 || bytes < 0) {
+            throw Faults.invalid(
+                    "", "The flow control credit must not be negative. To withdraw credit, send a Drain message.");
         }
     }
 
@@ -305,6 +327,28 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
         extended.forEach(one -> renewed.addLeases(
                 WorkResponse.RenewedLease.newBuilder().setOffset(one.offset()).setAttempt(one.attempt())));
         reply(WorkResponse.newBuilder().setRenewed(renewed).build());
+    }
+
+    @Override
+    public void joined() {
+        WorkResponse welcome = welcomeWhenJoined;
+        if (welcome != null) {
+            send(welcome);
+        }
+    }
+
+    @Override
+    public void pulled(long ready) {
+        reply(WorkResponse.newBuilder()
+                .setPulled(WorkResponse.Pulled.newBuilder().setReady(ready))
+                .build());
+    }
+
+    @Override
+    public void available() {
+        reply(WorkResponse.newBuilder()
+                .setAvailable(WorkResponse.Available.getDefaultInstance())
+                .build());
     }
 
     @Override

@@ -1,0 +1,190 @@
+package io.millrace.broker.queue;
+
+import io.millrace.broker.queue.source.FeedLog;
+import io.millrace.broker.queue.source.RowCounts;
+import io.millrace.broker.queue.source.RowWatch;
+import io.millrace.broker.queue.worker.QueueStats;
+import io.millrace.broker.queue.worker.Worker;
+import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueChange.Range;
+import io.millrace.replication.state.queue.QueueResult;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The pulls, counts and purges of a feed. Each of them sees the effects of all that preceded it: publishes, returns,
+ * purges, and the queue's limits. Used on the queues' thread.
+ */
+final class FeedRequests {
+    private final PartitionFeed feed;
+    private final FeedLog log;
+    private final RowCounts counts;
+    private final RowWatch rows;
+    private final KnownRecords known;
+    private final LogScan scan;
+    private final QueueWriter writer;
+    private final Map<Worker, Waiter> pulls = new LinkedHashMap<>();
+    private final List<Waiter> countsDue = new ArrayList<>();
+    private final Deque<CompletableFuture<Long>> purges = new ArrayDeque<>();
+    private final Set<Runnable> unanswered = new LinkedHashSet<>();
+    private boolean isPurgeStarted;
+
+    /** A task that waits until the records below an offset are read. */
+    private record Waiter(long end, Runnable task) {}
+
+    FeedRequests(
+            PartitionFeed feed,
+            FeedLog log,
+            RowCounts counts,
+            RowWatch rows,
+            KnownRecords known,
+            LogScan scan,
+            QueueWriter writer) {
+        this.feed = feed;
+        this.log = log;
+        this.counts = counts;
+        this.rows = rows;
+        this.known = known;
+        this.scan = scan;
+        this.writer = writer;
+    }
+
+    private <T> CompletableFuture<T> newAnswer() {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        Runnable fail = () -> answer.completeExceptionally(log.notReady().asException());
+        unanswered.add(fail);
+        var unused = answer.whenComplete((result, failure) -> unanswered.remove(fail));
+        return answer;
+    }
+
+    private void runDue(Collection<Waiter> waiters) {
+        for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
+            Waiter waiter = each.next();
+            if (!feed.isReordering() && feed.hasRead(waiter.end())) {
+                each.remove();
+                waiter.task().run();
+            }
+        }
+    }
+
+    // ---- pulls
+
+    void pull(Worker worker, int messages, long bytes) {
+        long end = counts.logEnd();
+        pulls.put(worker, new Waiter(end, worker.pull(messages, bytes, end)));
+        feed.turn();
+    }
+
+    /** Grants the credit of the pulls that need not wait any more. */
+    void startPulls() {
+        runDue(pulls.values());
+    }
+
+    /** Answers the pulls that can get nothing more, and announces ready messages to those that were answered. */
+    void endPulls(List<Worker> workers, boolean isPaused, long now) {
+        boolean hasReady = !isPaused && known.backlog().ready(now) > 0;
+        for (Worker worker : workers) {
+            if (worker.isPulling() && !worker.awaitsMessages()) {
+                boolean isEmpty = !hasReady && !feed.isReordering() && feed.hasRead(worker.pullEnd());
+                if (worker.wanted() == 0 || isPaused || isEmpty) {
+                    long unread = counts.logEnd()
+                            - Math.max(scan.cursor(), rows.orders().purgedTo());
+                    worker.endPull(feed.waiting() + Math.max(0, unread));
+                }
+            }
+            if (hasReady) {
+                worker.available();
+            }
+        }
+    }
+
+    // ---- counts
+
+    CompletableFuture<QueueStats> count() {
+        CompletableFuture<QueueStats> answer = newAnswer();
+        long end = counts.logEnd();
+        writer.afterWrites(() -> {
+            countsDue.add(new Waiter(end, () -> count(end, answer)));
+            feed.turn();
+        });
+        return answer;
+    }
+
+    private void count(long end, CompletableFuture<QueueStats> answer) {
+        QueueStats read = new QueueStats(feed.waiting(), known.backlog().out(), 0, 0, 0, 0);
+        long cursor = scan.cursor();
+        log.read(() -> counts.unread(cursor, end), unread -> answer.complete(read.plus(unread)));
+    }
+
+    void answerCounts() {
+        runDue(countsDue);
+    }
+
+    // ---- purges
+
+    /** Discards the messages that wait. The result is their number. */
+    CompletableFuture<Long> purge() {
+        CompletableFuture<Long> answer = newAnswer();
+        purges.add(answer);
+        feed.turn();
+        return answer;
+    }
+
+    boolean isPurging() {
+        return !purges.isEmpty();
+    }
+
+    /** Starts the next purge. All assigned records must have been passed to the writer. */
+    void startPurge() {
+        if (isPurging() && !isPurgeStarted) {
+            isPurgeStarted = true;
+            writePurge(counts.logEnd(), 0);
+        }
+    }
+
+    private void writePurge(long to, long before) {
+        writer.writeAlone(new QueueChange.Purge(to), result -> {
+            QueueResult.Purged purged = (QueueResult.Purged) result;
+            if (purged.more()) {
+                writePurge(to, before + purged.records());
+                return;
+            }
+            long total = before + purged.records() + forgetBelow(to);
+            rows.tell(now -> {
+                feed.ordered(now);
+                writer.afterWrites(() -> {
+                    isPurgeStarted = false;
+                    purges.remove().complete(total);
+                    feed.turn();
+                });
+            });
+        });
+    }
+
+    /** Drops purged records from memory. Returns the number of those that the command has taken for leased. */
+    private long forgetBelow(long to) {
+        long passedOver = 0;
+        for (long offset : known.backlog().forget(one -> one < to)) {
+            if (offset < writer.horizon() && !known.hasRow(offset)) {
+                writer.hole(new Range(offset, offset + 1));
+                passedOver++;
+            }
+            known.forgotten(offset);
+        }
+        return passedOver;
+    }
+
+    /** Fails all counts and purges, since the feed has ended. */
+    void close() {
+        List.copyOf(unanswered).forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,54 @@
+package io.millrace.broker.queue.source;
+
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.queue.worker.QueueStats;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.state.queue.QueueMark;
+import java.util.UUID;
+
+/** Counts the messages of a queue on a partition from the rows of the index. Blocks on the disk. */
+public record RowCounts(Place place, UUID queue) {
+    /** Returns the end of the partition's log, without blocking; 0: the partition is unavailable. */
+    public long logEnd() {
+        try {
+            PartitionStatus status = place.shard().partition(place.id());
+            return status == null ? 0 : status.logEnd();
+        } catch (FaultException e) {
+            return 0;
+        }
+    }
+
+    /** Counts a queue that is not loaded. All its unfinished messages are ready. */
+    public QueueStats all(boolean keepsLeasedInPurge) {
+        QueueMark mark = mark();
+        long from = keepsLeasedInPurge ? 0 : mark.orders().purgedTo();
+        return stats(mark, unsettled(mark, from, logEnd()) + mark.counts().returned());
+    }
+
+    /** Counts the messages in [from, to) that were never delivered and have no row. */
+    public QueueStats unread(long from, long to) {
+        QueueMark mark = mark();
+        return stats(mark, unsettled(mark, from, to));
+    }
+
+    private static QueueStats stats(QueueMark mark, long ready) {
+        return new QueueStats(ready, 0, 0, 0, 0, mark.counts().acked());
+    }
+
+    private long unsettled(QueueMark mark, long after, long to) {
+        long from = Math.max(after, mark.low());
+        return from >= to ? 0 : to - from - place.shard().queues().countSettled(place.id(), queue, from, to);
+    }
+
+    private QueueMark mark() {
+        QueueMark mark = place.shard().queues().mark(place.id(), queue);
+        if (mark == null) {
+            throw Faults.failed(
+                    ErrorCode.QUEUE_NOT_READY, place.resource(), "The queue is being created or deleted. Try again.");
+        }
+        return mark;
+    }
+}

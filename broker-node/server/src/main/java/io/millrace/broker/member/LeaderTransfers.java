@@ -1,0 +1,31 @@
+package io.millrace.broker.member;
+
+import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.replication.RaftVoter;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Transfers the leadership of a shard. Its queues deliver what they have leased first, since the next leader would wait
+ * for the end of a lease that no worker claims. Thread safe.
+ */
+record LeaderTransfers(OwnReplicas own, QueueDispatch queues) {
+    private static final long DELIVERY_MILLIS = 500;
+
+    /** Blocks until the queues have delivered, for a moment at most, and then starts the transfer. */
+    CompletableFuture<Void> transfer(int shard, RaftVoter to, long timeoutMillis) {
+        var unused = queues.suspend(shard)
+                .orTimeout(Math.min(DELIVERY_MILLIS, timeoutMillis / 4), TimeUnit.MILLISECONDS)
+                .handle((done, failure) -> true)
+                .join();
+        try {
+            return own.shards()
+                    .raft()
+                    .transfer(shard, to, timeoutMillis)
+                    .whenComplete((done, failure) -> queues.resume(shard));
+        } catch (RuntimeException e) {
+            queues.resume(shard);
+            throw e;
+        }
+    }
+}
