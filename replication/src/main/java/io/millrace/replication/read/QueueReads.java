@@ -109,6 +109,12 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
         return found == null ? List.of() : found;
     }
 
+    /** Returns how many records of {@link #later} have a sort key in [from, to). */
+    public long countLater(PartitionId partition, UUID queue, Due from, Due to) {
+        Long count = source.read(partition, (rows, handle) -> QueueRows.countLater(rows, handle, queue, from, to));
+        return count == null ? 0 : count;
+    }
+
     /** Returns dead records, by offset, from {@code from} on. */
     public List<QueueRecord> dead(PartitionId partition, UUID queue, long from, int limit) {
         return list(partition, limit, (rows, handle, visitor) -> QueueRows.dead(rows, handle, queue, from, visitor));
@@ -149,6 +155,10 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
     public BitSet settled(PartitionId partition, UUID queue, long from, long to) {
         BitSet settled = new BitSet();
         Boolean unused = source.read(partition, (rows, handle) -> {
+            QueueMark mark = QueueRows.mark(rows, handle, queue);
+            if (mark != null && mark.low() > from) {
+                settled.set(0, (int) (Math.min(mark.low(), to) - from)); // their bits may be deleted
+            }
             long base = from / QueueRows.CHUNK * QueueRows.CHUNK;
             for (; base < to; base += QueueRows.CHUNK) {
                 BitSet chunk = QueueRows.settled(rows, handle, queue, base);

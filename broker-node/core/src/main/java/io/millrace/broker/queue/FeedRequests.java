@@ -19,12 +19,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * The pulls, counts and purges of a feed. Each of them sees the effects of all that preceded it: publishes, returns,
  * purges, and the queue's limits. Used on the queues' thread.
  */
 final class FeedRequests {
+    /** How long a count waits for a long queue to be indexed. Afterwards it takes all unread records for ready. */
+    private static final long COUNT_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final LiveQueue queue;
     private final PartitionFeed feed;
     private final FeedLog log;
     private final RowCounts counts;
@@ -38,10 +45,14 @@ final class FeedRequests {
     private final Set<Runnable> unanswered = new LinkedHashSet<>();
     private boolean isPurgeStarted;
 
-    /** A task that waits until the records below an offset are read. */
-    private record Waiter(long end, Runnable task) {}
+    /** The log end at the last request for a purge. */
+    private long purgeEnd;
+
+    /** A task that waits until enough records are read. */
+    private record Waiter(BooleanSupplier isDue, Runnable task) {}
 
     FeedRequests(
+            LiveQueue queue,
             PartitionFeed feed,
             FeedLog log,
             RowCounts counts,
@@ -49,6 +60,7 @@ final class FeedRequests {
             KnownRecords known,
             LogScan scan,
             QueueWriter writer) {
+        this.queue = queue;
         this.feed = feed;
         this.log = log;
         this.counts = counts;
@@ -69,7 +81,7 @@ final class FeedRequests {
     private void runDue(Collection<Waiter> waiters) {
         for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
             Waiter waiter = each.next();
-            if (!feed.isReordering() && feed.hasRead(waiter.end())) {
+            if (!feed.isReordering() && waiter.isDue().getAsBoolean()) {
                 each.remove();
                 waiter.task().run();
             }
@@ -80,7 +92,7 @@ final class FeedRequests {
 
     void pull(Worker worker, int messages, long bytes) {
         long end = counts.logEnd();
-        pulls.put(worker, new Waiter(end, worker.pull(messages, bytes, end)));
+        pulls.put(worker, new Waiter(() -> feed.hasRead(end), worker.pull(messages, bytes, end)));
         feed.turn();
     }
 
@@ -113,16 +125,29 @@ final class FeedRequests {
         CompletableFuture<QueueStats> answer = newAnswer();
         long end = counts.logEnd();
         writer.afterWrites(() -> {
-            countsDue.add(new Waiter(end, () -> count(end, answer)));
+            long since = queue.nanos();
+            BooleanSupplier isDue =
+                    () -> feed.hasRead(end) || (feed.isLoaded() && queue.nanos() - since > COUNT_PATIENCE_NANOS);
+            countsDue.add(new Waiter(isDue, () -> count(end, answer)));
             feed.turn();
         });
         return answer;
     }
 
     private void count(long end, CompletableFuture<QueueStats> answer) {
-        QueueStats read = new QueueStats(feed.waiting(), known.backlog().out(), 0, 0, 0, 0);
+        QueueStats read = new QueueStats(
+                feed.waiting(),
+                known.backlog().out(),
+                0,
+                0,
+                0,
+                0,
+                known.backlog().readyBytes());
         long cursor = scan.cursor();
-        log.read(() -> counts.unread(cursor, end), unread -> answer.complete(read.plus(unread)));
+        LongSupplier due = feed.dueCount();
+        log.read(
+                () -> counts.unread(cursor, end).plus(new QueueStats(due.getAsLong(), 0, 0, 0, 0, 0)),
+                unread -> answer.complete(read.plus(unread)));
     }
 
     void answerCounts() {
@@ -135,6 +160,7 @@ final class FeedRequests {
     CompletableFuture<Long> purge() {
         CompletableFuture<Long> answer = newAnswer();
         purges.add(answer);
+        purgeEnd = counts.logEnd();
         feed.turn();
         return answer;
     }
@@ -145,14 +171,19 @@ final class FeedRequests {
 
     /** Starts the next purge. All assigned records must have been passed to the writer. */
     void startPurge() {
-        if (isPurging() && !isPurgeStarted) {
+        if (isPurging() && !isPurgeStarted && (!keepsDelayed() || scan.cursor() >= purgeEnd)) {
             isPurgeStarted = true;
-            writePurge(counts.logEnd(), 0);
+            writePurge(purgeEnd, 0);
         }
     }
 
+    /** Whether a purge leaves the messages that are not due. The scan has to find them first. */
+    private boolean keepsDelayed() {
+        return queue.isIndexed() && queue.keepsLeasedInPurge();
+    }
+
     private void writePurge(long to, long before) {
-        writer.writeAlone(new QueueChange.Purge(to), result -> {
+        writer.writeAlone(new QueueChange.Purge(to, keepsDelayed()), result -> {
             QueueResult.Purged purged = (QueueResult.Purged) result;
             if (purged.more()) {
                 writePurge(to, before + purged.records());
@@ -172,6 +203,7 @@ final class FeedRequests {
 
     /** Drops purged records from memory. Returns the number of those that the command has taken for leased. */
     private long forgetBelow(long to) {
+        known.backlog().index().discardBelow(to);
         long passedOver = 0;
         for (long offset : known.backlog().forget(one -> one < to)) {
             if (offset < writer.horizon() && !known.hasRow(offset)) {

@@ -4,6 +4,7 @@ import io.millrace.broker.queue.source.ShardTime;
 import io.millrace.broker.queue.state.Backlog;
 import io.millrace.broker.queue.state.Job;
 import io.millrace.broker.queue.worker.RecentDeliveries;
+import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRecord.State;
 import io.millrace.replication.state.queue.RecordFacts;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The unfinished records of a queue on one partition that are in memory. It keeps which records wait, which worker has
@@ -70,10 +72,27 @@ final class KnownRecords {
             Long key = facts.keyHash();
             boolean isFree = key == null || !backlog.isOut(key);
             addOut(row.offset(), isFree ? facts : facts.withoutKey(), row.attempt(), row.failures());
+        } else if (row.isLater()) {
+            backlog.addDue(row.offset(), facts, row.dueMicros());
         } else {
             long due = shardTime.nanosAt(row.dueMicros());
             backlog.add(row.offset(), facts, row.attempt(), row.failures(), due);
         }
+    }
+
+    /**
+     * Adds a ready record that has no row.
+     *
+     * @param record null: it cannot be read
+     */
+    void addFirst(long offset, RecordFacts facts, @Nullable LogRecord record, long now) {
+        JobLoader.measure(backlog.add(offset, facts, valueBytes(record), now), record);
+    }
+
+    /** Returns the size that counts against the byte limit of a strict queue. */
+    static int valueBytes(@Nullable LogRecord record) {
+        byte[] value = record == null ? null : record.value();
+        return value == null ? 0 : value.length;
     }
 
     /** Adds those rows that wait and are not in memory yet. */

@@ -37,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,7 +75,10 @@ final class LiveQueue {
     /** The workers whose calls wait for a shared turn. */
     private final Set<Worker> awaitingTurn = new HashSet<>();
 
+    private final Predicate<QueueEntry.Settings> indexes;
+
     private QueueEntry entry;
+    private boolean isIndexed;
     private int connected;
     private int openRequests;
     private int firstFeed;
@@ -102,6 +106,8 @@ final class LiveQueue {
     LiveQueue(Topic topic, QueueEntry entry, Shared shared, DeliveryCounts counts, Runnable onDeath) {
         this.topic = topic.id();
         this.isStrict = StrictQueues.areOn(topic);
+        this.indexes = settings -> StrictQueues.isIndexed(topic, settings);
+        this.isIndexed = indexes.test(entry.settings());
         this.entry = entry;
         this.shared = shared;
         this.partitions = shared.partitions();
@@ -138,6 +144,11 @@ final class LiveQueue {
 
     QueueEntry.Settings settings() {
         return entry.settings();
+    }
+
+    /** See {@link StrictQueues#isIndexed}. */
+    boolean isIndexed() {
+        return isIndexed;
     }
 
     /** Whether a purge leaves the messages that workers have alone. */
@@ -278,6 +289,7 @@ final class LiveQueue {
         return !isClosed
                 && (hasWorkers()
                         || openRequests > 0
+                        || isIndexed
                         || settings().limits().areSet()
                         || feeds.values().stream().anyMatch(PartitionFeed::awaitsExpiry));
     }
@@ -432,6 +444,7 @@ final class LiveQueue {
             close();
         } else if (!now.equals(entry)) {
             entry = now;
+            isIndexed = indexes.test(now.settings());
             turn();
         }
     }

@@ -8,6 +8,7 @@ import io.millrace.broker.queue.source.MessageTerms;
 import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.source.ShardTime;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.FirstLeases;
@@ -123,25 +124,22 @@ final class LogScan {
         read.holes().forEach(notes::hole);
         long now = queue.nanos();
         known.backlog().wake(now);
-        for (int i = 0; i < read.records().size(); i++) {
-            LogRecord record = read.records().get(i);
-            if (found(read, record.offset(), read.terms().get(i), record, now)) {
+        boolean isIndexed = queue.isIndexed() || !known.backlog().index().isEmpty();
+        read.forEachUnsettled((offset, terms, record) -> {
+            if (found(offset, terms, record, isIndexed, now) && record != null) {
                 known.recent().put(record);
             }
-        }
-        read.unreadable().forEach(offset -> found(read, offset, MessageTerms.NONE, null, now));
+        });
         cursor = read.next();
+        known.backlog().scanned(cursor);
         if (!isCatchingUp()) {
             metKeys.clear();
         }
         onRead.run();
     }
 
-    /** Handles a record, which is null if it cannot be read. False: it is settled, or not to be delivered soon. */
-    private boolean found(FoundRecords read, long offset, MessageTerms terms, @Nullable LogRecord record, long now) {
-        if (read.settled().get((int) (offset - read.from()))) {
-            return false;
-        }
+    /** Handles a record, which is null if it cannot be read. False: it is not to be delivered soon. */
+    private boolean found(long offset, MessageTerms terms, @Nullable LogRecord record, boolean isIndexed, long now) {
         boolean isPurged = offset < rows.orders().purgedTo();
         if (!isPurged && terms.dueMicros() > 0 && !shardTime.isPast(terms.dueMicros())) {
             notes.later(new Delayed(offset, terms.dueMicros(), terms.facts()));
@@ -158,11 +156,26 @@ final class LogScan {
         } else if (isPurged) {
             notes.hole(new Range(offset, offset + 1));
             return false;
+        } else if (isIndexed && defer(offset, terms, record)) {
+            return false;
         } else {
-            byte[] value = record == null ? null : record.value();
-            JobLoader.measure(
-                    known.backlog().add(offset, terms.facts(), value == null ? 0 : value.length, now), record);
+            known.addFirst(offset, terms.facts(), record, now);
         }
         return true;
+    }
+
+    /**
+     * Leaves a ready record out of memory, if that is full. The index takes only records that it recognizes when it reads
+     * them again, and that a purge settles: those without a delay, from the horizon on.
+     */
+    private boolean defer(long offset, MessageTerms terms, @Nullable LogRecord record) {
+        if (terms.dueMicros() == 0) {
+            return offset >= startHorizon && known.backlog().index().defer(IndexReader.entry(offset, terms, record));
+        }
+        boolean isFull = known.backlog().size() >= StrictQueues.FULL_LOOK_AHEAD;
+        if (isFull) {
+            notes.later(new Delayed(offset, terms.dueMicros(), terms.facts()));
+        }
+        return isFull;
     }
 }

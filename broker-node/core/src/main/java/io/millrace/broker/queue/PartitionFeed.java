@@ -1,5 +1,6 @@
 package io.millrace.broker.queue;
 
+import com.google.common.primitives.Ints;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.metadata.routing.Partitions.Place;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -69,6 +71,7 @@ public final class PartitionFeed {
     private final DelayedRecords later;
     private final QueueWriter writes;
     private final LogScan scan;
+    private final IndexReader indexReader;
     private final Dispatcher dispatcher;
     private final JobLoader bodies;
     private final Outbox outbox;
@@ -104,13 +107,14 @@ public final class PartitionFeed {
         this.later = new DelayedRecords(place, queue.id(), log, this::turn);
         this.writes = new QueueWriter(queue, log, thread, shardTime, known, later, this::written);
         this.scan = new LogScan(queue, log, source, shardTime, rows, known, writes, this::turn);
+        this.indexReader = new IndexReader(queue, log, source, known, writes::hole, this::turn);
         this.dispatcher =
                 new Dispatcher(queue.workers(), backlog, leases, mode(), known::needsRow, queue::requestMemory);
         this.bodies = new JobLoader(known, log, source, this::turn);
         this.ends = new LeaseEnds(queue, place.resource(), log, known, writes, () -> wakeUp(thread.nanos()));
         this.outbox = new Outbox(queue, place.id().number(), known, later, rows, ends, this::ordered);
-        this.requests = new FeedRequests(this, log, new RowCounts(place, queue.id()), rows, known, scan, writes);
-        this.limiting = new QueueLimitEnforcer(queue, place, rows, known, scan, writes);
+        this.requests = new FeedRequests(queue, this, log, new RowCounts(place, queue.id()), rows, known, scan, writes);
+        this.limiting = new QueueLimitEnforcer(queue, place, rows, known, scan, writes::retire);
         this.rewinding = new RewindReader(queue, log, source, thread, this::waitAgain);
     }
 
@@ -136,6 +140,7 @@ public final class PartitionFeed {
      * too.
      */
     void begin() {
+        limiting.noteCredit();
         log.write(
                 QueueChange.Lease.NOTHING,
                 result -> {
@@ -214,6 +219,7 @@ public final class PartitionFeed {
         if (to == 0) {
             return;
         }
+        backlog.index().discardBelow(to);
         Set<Long> back = returned.stream().map(QueueRecord::offset).collect(Collectors.toSet());
         // A record may also have returned since the rows were read.
         LongPredicate isGone = offset -> offset < to
@@ -230,6 +236,7 @@ public final class PartitionFeed {
     /** Does what can be done now, and schedules the next call. */
     void turn() {
         if (!isLive || log.isClosed()) {
+            limiting.noteCredit();
             return;
         }
         shardTime.heard(shardMicros());
@@ -240,12 +247,15 @@ public final class PartitionFeed {
         if (!isStrict || isLoaded()) {
             dispatcher.elect();
         }
-        limiting.expire(now);
-        limiting.shorten(isReadAhead(now));
+        limiting.beforeDispatch(now, isReadAhead(now));
         serve(now);
         boolean isMoreWanted = isMoreWanted(now);
-        if (scan.canReadOn() && (scan.isCatchingUp() || (isMoreWanted && !rewinding.isOn()))) {
+        boolean isScanWanted = queue.isIndexed() ? !writes.isBehind() : isMoreWanted && !rewinding.isOn();
+        if (scan.canReadOn() && (scan.isCatchingUp() || isScanWanted)) {
             scan.readOn();
+        }
+        if (!writes.isBehind()) {
+            indexReader.readOn();
         }
         if (!scan.isCatchingUp() && isMoreWanted) {
             rewinding.goOn();
@@ -277,7 +287,10 @@ public final class PartitionFeed {
 
     /** Whether enough records are in memory for the queue's look-ahead and for the workers. */
     private boolean isReadAhead(long now) {
-        return backlog.ready(now) >= Math.max(queue.settings().lookAhead(), Math.min(Dispatcher.MOST, queue.wanted()));
+        int lookAhead = queue.isIndexed()
+                ? StrictQueues.FULL_LOOK_AHEAD
+                : queue.settings().lookAhead();
+        return backlog.ready(now) >= Math.max(lookAhead, Math.min(Dispatcher.MOST, queue.wanted()));
     }
 
     private boolean isMoreWanted(long now) {
@@ -314,6 +327,7 @@ public final class PartitionFeed {
         if (mayDispatch()) {
             dispatch(now);
         }
+        limiting.afterDispatch(now);
         if (queue.servesListenersFrom(this)) {
             requests.endPulls(queue.workers().all(), queue.settings().paused(), now);
         }
@@ -362,12 +376,20 @@ public final class PartitionFeed {
 
     /** Whether the records below an offset are read, as far as they decide what is delivered next. */
     boolean hasRead(long end) {
+        if (queue.isIndexed()) {
+            return isLoaded() && scan.cursor() >= end && indexReader.isDone() && !later.isReading();
+        }
         return isLoaded() && (scan.cursor() >= end || isReadAhead(thread.nanos()) || backlog.size() >= MAX_KNOWN);
     }
 
     /** Returns the number of waiting records among those that are read. */
     long waiting() {
-        return (long) backlog.size() - backlog.out();
+        return backlog.index().count() + backlog.size() - backlog.out();
+    }
+
+    /** See {@link DelayedRecords#dueCount}. */
+    LongSupplier dueCount() {
+        return later.dueCount(shardTime.micros());
     }
 
     /** Whether records are assigned, and not delivered yet. */
@@ -420,6 +442,7 @@ public final class PartitionFeed {
                 && !queue.settings().paused()
                 && queue.wanted() > 0
                 && queue.deliverable() == queue.wanted() // waiting for memory is no fault of the queue
+                && backlog.isHeadKnown()
                 && backlog.ready(thread.nanos()) > 0;
         return watchdog.isStalled(couldServe, outbox.count(), thread.machineNanos());
     }
@@ -433,7 +456,7 @@ public final class PartitionFeed {
         return new QueueReason.Standing(
                 place.id().number(),
                 reason,
-                backlog.size() - backlog.out() + later.size(),
+                Ints.saturatedCast(waiting() + later.size()),
                 backlog.out(),
                 0,
                 dueIn,
@@ -444,7 +467,7 @@ public final class PartitionFeed {
         if (!isLive || scan.isCatchingUp()) {
             return QueueReason.BEGINNING;
         }
-        if (backlog.ready(now) > 0) {
+        if (backlog.ready(now) > 0 || !backlog.index().isEmpty()) {
             return queue.deliverable() == 0 ? QueueReason.WORKERS_BUSY : QueueReason.BEING_DELIVERED;
         }
         if (hasUnread() && backlog.size() < MAX_KNOWN) {

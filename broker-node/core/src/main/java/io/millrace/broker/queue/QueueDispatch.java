@@ -66,7 +66,7 @@ public final class QueueDispatch {
     private final Map<UUID, LiveQueue> live = new HashMap<>();
 
     private final SelectedTopics limited =
-            new SelectedTopics(topic -> topic.queues().values().stream().anyMatch(QueueDispatch::isLimited));
+            new SelectedTopics(topic -> topic.queues().values().stream().anyMatch(entry -> isLimited(topic, entry)));
 
     /** Kept until a queue is deleted. */
     private final Map<UUID, DeliveryCounts> deliveries = new HashMap<>();
@@ -406,10 +406,10 @@ public final class QueueDispatch {
         }
     }
 
-    /** Activates queues that have limits, with or without workers. */
+    /** Activates queues that have limits or an index, with or without workers. */
     private void activateLimited(Topic topic) {
         for (QueueEntry entry : topic.queues().values()) {
-            if (isLimited(entry)) {
+            if (isLimited(topic, entry)) {
                 LiveQueue queue = live.computeIfAbsent(entry.id(), any -> begin(topic, entry));
                 queue.follow();
                 queue.scheduleCheck();
@@ -417,8 +417,8 @@ public final class QueueDispatch {
         }
     }
 
-    private static boolean isLimited(QueueEntry entry) {
+    private static boolean isLimited(Topic topic, QueueEntry entry) {
         return entry.state() == QueueEntry.State.LIVE
-                && entry.settings().limits().areSet();
+                && (entry.settings().limits().areSet() || StrictQueues.isIndexed(topic, entry.settings()));
     }
 }

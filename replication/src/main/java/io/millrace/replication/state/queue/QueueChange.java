@@ -147,8 +147,14 @@ public sealed interface QueueChange {
     /**
      * Discards all waiting records below an offset. Workers may finish the records that they hold a lease on, but those
      * are not retried. Answers {@link QueueResult.Purged}.
+     *
+     * @param keepsDelayed delayed records stay if they have a row, and are not due yet; needs formats 3
      */
-    record Purge(long to) implements QueueChange {}
+    record Purge(long to, boolean keepsDelayed) implements QueueChange {
+        public Purge(long to) {
+            this(to, false);
+        }
+    }
 
     /**
      * Parks a key: its records are not delivered until it is unparked. Answers {@link QueueResult.Parked}.

@@ -81,7 +81,7 @@ public final class QueueChangeCodec {
             redo.records().forEach(one -> records.addRecords(delayed(one)));
             out.setRedo(records);
         } else if (change instanceof QueueChange.Purge purge) {
-            out.setPurge(PurgeQueue.newBuilder().setTo(purge.to()));
+            out.setPurge(PurgeQueue.newBuilder().setTo(purge.to()).setKeepsDelayed(purge.keepsDelayed()));
         } else if (change instanceof QueueChange.Forget forget) {
             out.setForget(ForgetRecords.newBuilder().addAllOffsets(forget.offsets()));
         } else if (change instanceof QueueChange.Park park) {
@@ -213,7 +213,8 @@ public final class QueueChangeCodec {
                         in.getRedo().getRecordsList().stream()
                                 .map(QueueChangeCodec::delayed)
                                 .toList());
-            case PURGE -> new QueueChange.Purge(in.getPurge().getTo());
+            case PURGE ->
+                new QueueChange.Purge(in.getPurge().getTo(), in.getPurge().getKeepsDelayed());
             case FORGET -> new QueueChange.Forget(in.getForget().getOffsetsList());
             case PARK -> park(in.getPark());
             case POSTPONE ->

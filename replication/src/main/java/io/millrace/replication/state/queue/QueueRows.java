@@ -81,6 +81,14 @@ public final class QueueRows {
         return found;
     }
 
+    /** Returns how many records of {@link #later} have a sort key in [from, to). */
+    public static long countLater(Rows rows, int partition, UUID queue, Due from, Due to) {
+        QueueKeys keys = new QueueKeys(partition, queue);
+        long[] count = {0};
+        rows.scan(Family.QUEUE, keys.later(from), keys.later(to), (key, value) -> ++count[0] > 0);
+        return count[0];
+    }
+
     /** Visits dead and expired records, by offset, until the visitor returns false. */
     public static void dead(Rows rows, int partition, UUID queue, long from, Predicate<QueueRecord> visitor) {
         QueueKeys keys = new QueueKeys(partition, queue);

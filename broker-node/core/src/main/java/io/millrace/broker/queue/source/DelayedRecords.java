@@ -5,6 +5,7 @@ import io.millrace.broker.queue.state.LaterWindow;
 import io.millrace.replication.state.queue.Due;
 import io.millrace.replication.state.queue.QueueRecord;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +67,17 @@ public final class DelayedRecords {
     /** Returns when the next record is due, in shard time; {@link Long#MAX_VALUE}: none is known. */
     public long nextMicros() {
         return window.nextMicros();
+    }
+
+    public boolean isReading() {
+        return isReading;
+    }
+
+    /** Returns a task that counts the records that are due, and not polled so far. The task blocks on the disk. */
+    public LongSupplier dueCount(long nowMicros) {
+        Due from = window.first();
+        Due to = new Due(nowMicros + 1, 0);
+        return () -> from.compareTo(to) < 0 ? place.shard().queues().countLater(place.id(), queue, from, to) : 0;
     }
 
     /** Returns the number of records in memory; there may be more rows. */

@@ -4,6 +4,7 @@ import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import java.util.BitSet;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of reading the next part of a partition.
@@ -25,4 +26,32 @@ public record FoundRecords(
         List<MessageTerms> terms,
         List<Range> holes,
         List<Long> unreadable,
-        BitSet settled) {}
+        BitSet settled) {
+    /** Receives the records of a read. */
+    public interface Visitor {
+        /** @param record null: it cannot be read */
+        void visit(long offset, MessageTerms terms, @Nullable LogRecord record);
+    }
+
+    /** Visits the records that are not settled and have no row, in offset order. */
+    public void forEachUnsettled(Visitor visitor) {
+        int readable = 0;
+        int damaged = 0;
+        while (readable < records.size() || damaged < unreadable.size()) {
+            boolean isReadable = damaged == unreadable.size()
+                    || (readable < records.size() && records.get(readable).offset() < unreadable.get(damaged));
+            if (isReadable) {
+                LogRecord record = records.get(readable);
+                visit(visitor, record.offset(), terms.get(readable++), record);
+            } else {
+                visit(visitor, unreadable.get(damaged++), MessageTerms.NONE, null);
+            }
+        }
+    }
+
+    private void visit(Visitor visitor, long offset, MessageTerms its, @Nullable LogRecord record) {
+        if (!settled.get((int) (offset - from))) {
+            visitor.visit(offset, its, record);
+        }
+    }
+}

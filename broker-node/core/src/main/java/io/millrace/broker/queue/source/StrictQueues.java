@@ -50,6 +50,7 @@ public final class StrictQueues {
     /** Whether the leader reads every record as it is appended, with or without consumers. */
     public static boolean isIndexed(Topic topic, QueueEntry.Settings settings) {
         return (settings.lookAhead() >= FULL_LOOK_AHEAD || settings.limits().isLengthSet() || hasPriorities(topic))
+                && !settings.keyed()
                 && areOn(topic);
     }
 

@@ -6,14 +6,16 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The highest priority is delivered first, and within a priority the lowest offset. Records of one key are delivered
  * one at a time, in offset order, whatever their priorities. A record that waits for a retry, or that is leased for
  * long, blocks its own key and no other. To prevent starvation, one in {@value #OLDEST_EACH} deliveries is the oldest
- * ready record, unless the queue is strict. Pure; used by one thread; the caller passes the time.
+ * ready record, unless the queue is strict. Further ready records may be in the {@link #index}; none of them is
+ * overtaken. Pure; used by one thread; the caller passes the time.
  */
 public final class Backlog {
     /** A time that is never reached. */
@@ -31,7 +34,11 @@ public final class Backlog {
 
     static final int OLDEST_EACH = 100;
 
+    /** How soon the records that {@link #expired} has spared are checked again. */
+    private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private final LongUnaryOperator nanosAt;
+    private final PriorityIndex index;
     private final Map<Long, Lane> lanes = new HashMap<>();
     private final ReadyJobs ready = new ReadyJobs();
     private final PriorityQueue<Job> delayed =
@@ -51,15 +58,31 @@ public final class Backlog {
 
     private boolean isAwake;
     private boolean isStrict;
+    private boolean isHeld;
+    private boolean hasSpared;
+    private long scannedTo;
     private int size;
     private int untouched;
-    private long untouchedBytes;
     private int out;
     private int taken;
 
     /** @param nanosAt converts shard time in microseconds to the monotonic time at which it is reached */
     public Backlog(LongUnaryOperator nanosAt) {
+        this(nanosAt, PriorityIndex.Bounds.DEFAULT);
+    }
+
+    Backlog(LongUnaryOperator nanosAt, PriorityIndex.Bounds bounds) {
         this.nanosAt = nanosAt;
+        this.index = new PriorityIndex(ready, bounds);
+    }
+
+    public PriorityIndex index() {
+        return index;
+    }
+
+    /** Notes that the log was read up to an offset. */
+    public void scanned(long to) {
+        scannedTo = to;
     }
 
     /** Brings all due times and expiries forward, because shard time has made up for an outage. */
@@ -89,7 +112,24 @@ public final class Backlog {
      */
     public Job add(long offset, RecordFacts facts, int attempt, int failures, long dueNanos) {
         return add(new Job(
-                offset, facts, lane(facts), expiresNanos(facts), 0, attempt, failures, dueNanos + skippedNanos));
+                offset,
+                facts,
+                lane(facts),
+                expiresNanos(facts),
+                Job.UNSIZED,
+                attempt,
+                failures,
+                dueNanos + skippedNanos));
+    }
+
+    /** Adds a delayed record that was never delivered. In a strict queue it goes behind all records that were read. */
+    public void addDue(long offset, RecordFacts facts, long dueMicros) {
+        long dueNanos = nanosAt.applyAsLong(dueMicros) + skippedNanos;
+        Job job = new Job(offset, facts, lane(facts), expiresNanos(facts), Job.UNSIZED, 0, 0, dueNanos);
+        if (isStrict) {
+            job.entered(scannedTo, dueMicros);
+        }
+        add(job);
     }
 
     private Job add(Job job) {
@@ -110,7 +150,7 @@ public final class Backlog {
     /** Adds a record that a worker has, as far as is known. No other record of its key may be leased. */
     public Job addOut(long offset, RecordFacts facts, int attempt, int failures) {
         Lane lane = lane(facts);
-        Job job = new Job(offset, facts, lane, expiresNanos(facts), 0, attempt, failures, 0);
+        Job job = new Job(offset, facts, lane, expiresNanos(facts), Job.UNSIZED, attempt, failures, 0);
         if (lane != null) {
             if (lane.out() != null) {
                 throw new IllegalStateException(
@@ -131,13 +171,23 @@ public final class Backlog {
 
     /** Removes and returns the waiting records that have expired. To be called before {@link #take}. */
     public List<Job> expired(long nowNanos) {
+        return expired(nowNanos, any -> false);
+    }
+
+    /** As {@link #expired(long)}, without some records, which stay. */
+    public List<Job> expired(long nowNanos, Predicate<Job> isSpared) {
+        hasSpared = false;
         wake(nowNanos);
         List<Job> over = new ArrayList<>();
         for (Job job : expiring) {
             if (job.expiresNanos() - lastNanos > 0) {
                 break;
             }
-            over.add(job);
+            if (isSpared.test(job)) {
+                hasSpared = true;
+            } else {
+                over.add(job);
+            }
         }
         forget(over);
         return over;
@@ -160,23 +210,33 @@ public final class Backlog {
      * Removes and returns records that were never delivered: the least urgent first, and among these the oldest.
      *
      * @param by the number of records
-     * @param bytes the size of their values, which may need more records
      * @param isAllKnown false: the log has more records, which may be less urgent than the urgent ones here
      */
-    public List<Job> shorten(long by, long bytes, boolean isAllKnown) {
-        if (by <= 0 && bytes <= 0) {
+    public List<Job> shorten(long by, boolean isAllKnown) {
+        if (by <= 0) {
             return List.of();
         }
-        List<Job> some = new ArrayList<>();
-        long removed = 0;
-        Iterator<Job> next = waiting()
+        List<Job> some = waiting()
                 .filter(job -> job.attempt() == 0 && (isAllKnown || job.priority() == 0))
                 .sorted(Comparator.comparingInt(Job::priority).thenComparingLong(Job::offset))
-                .iterator();
-        while ((some.size() < by || removed < bytes) && next.hasNext()) {
-            Job job = next.next();
+                .limit(by)
+                .toList();
+        forget(some);
+        return some;
+    }
+
+    /**
+     * Removes and returns the ready records beyond a number and a size, returned ones too: the oldest of the lowest
+     * priority first. It stops early at a record that the index has to load.
+     */
+    public List<Job> trim(long maxRecords, long maxBytes) {
+        long records = maxRecords - index.count();
+        long bytes = maxBytes - index.bytes();
+        List<Job> some = new ArrayList<>();
+        while ((ready.size() > records || ready.bytes() > bytes) && ready.size() > 0 && index.hasLowest()) {
+            Job job = ready.remove(ready.lowest());
+            job.listed(false);
             some.add(job);
-            removed += job.bytes();
         }
         forget(some);
         return some;
@@ -187,7 +247,13 @@ public final class Backlog {
             return;
         }
         Set<Lane> touched = new HashSet<>();
+        boolean isAnyListed = false;
         for (Job job : some) {
+            if (ready.peek(job.priority()) == job) {
+                ready.remove(job.priority()); // the usual case, which needs no search
+            } else {
+                isAnyListed |= job.isListed();
+            }
             job.forgotten();
             expiring.remove(job);
             size--;
@@ -197,8 +263,10 @@ public final class Backlog {
                 touched.add(lane);
             }
         }
-        ready.removeIf(Job::isForgotten);
-        delayed.removeIf(Job::isForgotten);
+        if (isAnyListed) {
+            ready.removeIf(Job::isForgotten);
+            delayed.removeIf(Job::isForgotten);
+        }
         for (Lane lane : touched) {
             lane.waiting().removeIf(Job::isForgotten);
             if (lane.isEmpty()) {
@@ -237,12 +305,28 @@ public final class Backlog {
 
     /** Returns when the next waiting record expires; {@link #NEVER}: none will. */
     public long nextExpiryNanos() {
-        return expiring.isEmpty() ? NEVER : expiring.first().expiresNanos() - skippedNanos;
+        if (expiring.isEmpty()) {
+            return NEVER;
+        }
+        return (hasSpared ? lastNanos + RECHECK_NANOS : expiring.first().expiresNanos()) - skippedNanos;
     }
 
-    /** Takes the next record, which counts as leased from now on; null: none is ready. */
+    /** Sets whether records that are not read yet may change which record is the next. */
+    public void hold(boolean isOn) {
+        isHeld = isOn;
+    }
+
+    /** Whether the next record is known. If not, {@link #take} waits for a read of the log. */
+    public boolean isHeadKnown() {
+        return !isHeld && index.hasHighest();
+    }
+
+    /** Takes the next record, which counts as leased from now on; null: none is ready, or it is not known yet. */
     public @Nullable Job take(long nowNanos) {
         wake(nowNanos);
+        if (!isHeadKnown()) {
+            return null;
+        }
         boolean isOldestsTurn = !isStrict && taken == OLDEST_EACH - 1;
         Job next = ready.poll(isOldestsTurn);
         while (next != null) {
@@ -277,7 +361,6 @@ public final class Backlog {
     private void touched(Job job) {
         if (job.attempt() == 0) {
             untouched--;
-            untouchedBytes -= job.bytes();
         }
     }
 
@@ -324,7 +407,6 @@ public final class Backlog {
     private void waits(Job job) {
         if (job.attempt() == 0) {
             untouched++;
-            untouchedBytes += job.bytes();
         }
         if (job.expiresNanos() != NEVER) {
             expiring.add(job);
@@ -363,6 +445,21 @@ public final class Backlog {
         return ready.size();
     }
 
+    /** Returns the size of the values of all ready records, with those of the index, but without {@link #unsized} ones. */
+    public long readyBytes() {
+        return ready.bytes() + index.bytes();
+    }
+
+    /** Returns the first offsets of ready records whose size is not known, because only their rows were read. */
+    public NavigableSet<Long> unsized(int limit) {
+        return ready.unsized(limit);
+    }
+
+    /** Sets the size of an {@link #unsized} record, if it is still ready. */
+    public void sized(long offset, int valueBytes) {
+        ready.sized(offset, valueBytes);
+    }
+
     /** Returns the number of unfinished records in memory. */
     public int size() {
         return size;
@@ -371,11 +468,6 @@ public final class Backlog {
     /** Returns how many of these were never delivered. */
     public int untouched() {
         return untouched;
-    }
-
-    /** Returns the size of their values, as far as it is known. */
-    public long untouchedBytes() {
-        return untouchedBytes;
     }
 
     /** Returns how many of these are leased. */

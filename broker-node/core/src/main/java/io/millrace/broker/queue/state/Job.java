@@ -5,11 +5,18 @@ import org.jspecify.annotations.Nullable;
 
 /** An unfinished record in the memory of its partition's leader. Owned by its {@link Backlog}. */
 public final class Job {
+    static final int UNSIZED = -1;
+
     private final long offset;
     private final RecordFacts facts;
     private final @Nullable Lane lane;
     private final long expiresNanos;
-    private final int bytes;
+    private int bytes;
+    private long position;
+
+    /** Orders the delayed records of one position, before the record at that offset. */
+    private long enteredMicros = Long.MAX_VALUE;
+
     private int wireBytes;
     private int memoryBytes = -1;
     private int attempt;
@@ -20,7 +27,7 @@ public final class Job {
 
     /**
      * @param expiresNanos {@link Backlog#NEVER}: the record does not expire
-     * @param bytes the size of the value; 0: not known
+     * @param bytes the size of the value, or {@link #UNSIZED}
      */
     Job(
             long offset,
@@ -32,6 +39,7 @@ public final class Job {
             int failures,
             long dueNanos) {
         this.offset = offset;
+        this.position = offset;
         this.facts = facts;
         this.lane = lane;
         this.expiresNanos = expiresNanos;
@@ -43,6 +51,26 @@ public final class Job {
 
     public long offset() {
         return offset;
+    }
+
+    /** Returns the offset at which the record entered the queue: its own, unless a strict queue delayed it. */
+    public long position() {
+        return position;
+    }
+
+    void entered(long atOffset, long atMicros) {
+        position = atOffset;
+        enteredMicros = atMicros;
+    }
+
+    /** Orders records by when they entered the queue. */
+    int compareAge(Job other) {
+        if (position != other.position) {
+            return Long.compare(position, other.position);
+        }
+        return enteredMicros != other.enteredMicros
+                ? Long.compare(enteredMicros, other.enteredMicros)
+                : Long.compare(offset, other.offset);
     }
 
     public RecordFacts facts() {
@@ -97,8 +125,17 @@ public final class Job {
         return expiresNanos;
     }
 
+    boolean isSized() {
+        return bytes != UNSIZED;
+    }
+
+    void sized(int valueBytes) {
+        bytes = valueBytes;
+    }
+
+    /** Returns the size of the value, or 0 if it is not known. */
     int bytes() {
-        return bytes;
+        return Math.max(0, bytes);
     }
 
     /** Whether the record was removed from the backlog; some list may still contain it. */

@@ -86,6 +86,11 @@ public final class LaterWindow {
         return records.isEmpty() ? Long.MAX_VALUE : records.firstKey().micros();
     }
 
+    /** Returns where the rows begin that are not polled yet. */
+    public Due first() {
+        return records.isEmpty() ? end : records.firstKey();
+    }
+
     public int size() {
         return records.size();
     }

@@ -9,7 +9,7 @@ import io.millrace.v1.QueueMessageCounts;
  * @param unacked messages that are leased
  * @param delivered deliveries by this broker since it started, including the {@code redelivered} ones
  * @param acked since the queue was created
- * @param readyBytes the size of the ready messages; 0 unless the queue is strict and has a limit in bytes
+ * @param readyBytes the size of the ready messages; complete only if the queue is strict and has a limit in bytes
  */
 public record QueueStats(
         long ready, long unacked, int consumers, long delivered, long redelivered, long acked, long readyBytes) {

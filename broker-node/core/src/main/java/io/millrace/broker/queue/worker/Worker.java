@@ -52,6 +52,12 @@ public final class Worker {
 
     private @Nullable Runnable onArrival;
 
+    /** Whether the last credit was not that of a pull. */
+    private boolean hasStandingCredit;
+
+    /** Since when a worker without standing credit has had no room; null: not noticed yet. */
+    private @Nullable Long idleSinceNanos;
+
     private enum Pull {
         NONE,
         /** The pull has no credit yet, or none any more. */
@@ -170,6 +176,8 @@ public final class Worker {
         isPullUnfilled = false;
         owingSinceNanos = moreBytes > 0 ? null : owingSinceNanos;
         isStopped &= options.isListener();
+        hasStandingCredit = !isPulling();
+        idleSinceNanos = null;
         messages = Math.min(MAX_MESSAGES, messages + moreMessages);
         bytes = Math.min(MAX_BYTES, LongMath.saturatedAdd(bytes, moreBytes));
     }
@@ -299,6 +307,18 @@ public final class Worker {
         long since = owingSinceNanos == null ? nowNanos : owingSinceNanos;
         owingSinceNanos = pull == Pull.ANSWERED ? null : since;
         return nowNanos - since <= GRANT_NANOS ? room : 0;
+    }
+
+    /** Whether the worker has {@link #room}, or is a consumer that is about to pull again or to grant its first credit. */
+    boolean isWaiting(long nowNanos) {
+        if (room(nowNanos) > 0) {
+            return true;
+        }
+        if (hasStandingCredit || !isConsumer() || !isEligible) {
+            return false;
+        }
+        idleSinceNanos = idleSinceNanos == null ? Long.valueOf(nowNanos) : idleSinceNanos;
+        return nowNanos - idleSinceNanos <= GRANT_NANOS;
     }
 
     /** Takes a message from the credit. Any credit in bytes is enough for a message of any size. */

@@ -89,6 +89,11 @@ public final class Workers {
         return (int) Math.min(Integer.MAX_VALUE, wanted);
     }
 
+    /** Whether a message that arrives now has a worker, however short its time to live. */
+    public boolean isAnyWaiting(long nowNanos) {
+        return all.stream().anyMatch(worker -> worker.isWaiting(nowNanos));
+    }
+
     /** Returns how many messages the workers have {@link Worker#room room} for. */
     public int deliverable(long nowNanos) {
         long wanted = 0;

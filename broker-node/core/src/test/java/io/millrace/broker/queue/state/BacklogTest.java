@@ -156,9 +156,9 @@ final class BacklogTest {
         backlog.add(3, RecordFacts.NONE, 0, 0, 0);
         backlog.add(4, RecordFacts.NONE, 0, 0, 0);
         assertThat(backlog.take(0)).isNotNull().extracting(Job::offset).isEqualTo(1L);
-        assertThat(backlog.shorten(0, 0, true)).isEmpty();
-        assertThat(backlog.shorten(2, 0, true)).extracting(Job::offset).containsExactly(2L, 3L);
-        assertThat(backlog.shorten(5, 0, true)).extracting(Job::offset).containsExactly(4L);
+        assertThat(backlog.shorten(0, true)).isEmpty();
+        assertThat(backlog.shorten(2, true)).extracting(Job::offset).containsExactly(2L, 3L);
+        assertThat(backlog.shorten(5, true)).extracting(Job::offset).containsExactly(4L);
         assertThat(backlog.size()).as("what is out stays").isEqualTo(1);
         assertThat(backlog.take(0)).isNull();
     }
@@ -177,25 +177,26 @@ final class BacklogTest {
     }
 
     @Test
-    void sizesCountUntilTheFirstDelivery() {
+    void sizesCountWhileARecordIsReady() {
+        backlog.wake(0);
         for (int offset = 1; offset <= 4; offset++) {
             backlog.add(offset, RecordFacts.NONE, 10 * offset, 0);
         }
-        assertThat(backlog.untouchedBytes()).isEqualTo(100);
-        assertThat(backlog.shorten(0, 11, true)).extracting(Job::offset).containsExactly(1L, 2L);
-        assertThat(backlog.untouchedBytes()).isEqualTo(70);
+        assertThat(backlog.readyBytes()).isEqualTo(100);
+        assertThat(backlog.trim(4, 89)).extracting(Job::offset).containsExactly(1L, 2L);
+        assertThat(backlog.readyBytes()).isEqualTo(70);
         Job next = Objects.requireNonNull(backlog.take(0));
-        assertThat(backlog.untouchedBytes()).isEqualTo(40);
+        assertThat(backlog.readyBytes()).isEqualTo(40);
         backlog.back(next, 1, 0, 0);
-        assertThat(backlog.untouchedBytes()).isEqualTo(40);
+        assertThat(backlog.readyBytes()).isEqualTo(70);
     }
 
     @Test
     void urgentOnesStayWhileOthersAreToCome() {
         backlog.add(1, new RecordFacts(null, 1, 0), 0, 0, 0);
         backlog.add(2, RecordFacts.NONE, 0, 0, 0);
-        assertThat(backlog.shorten(5, 0, false)).extracting(Job::offset).containsExactly(2L);
-        assertThat(backlog.shorten(5, 0, true)).extracting(Job::offset).containsExactly(1L);
+        assertThat(backlog.shorten(5, false)).extracting(Job::offset).containsExactly(2L);
+        assertThat(backlog.shorten(5, true)).extracting(Job::offset).containsExactly(1L);
     }
 
     @Test
