@@ -26,8 +26,8 @@ final class AmqpIT {
     private static final int TASKS = Integer.getInteger("millrace.rounds", 1) * 400;
     private static final int WORKERS = 2;
 
-    /** A worker with a prefetch of 1 has one task in hand, and the ack of the previous one may be on its way. */
-    static final int IN_HAND = 2;
+    /** A worker with a prefetch of 1 gets its next task only after the ack of the previous one is stored. */
+    static final int IN_HAND = 1;
 
     private final Path directory;
     private final PikaPrograms programs;
@@ -84,6 +84,7 @@ final class AmqpIT {
             broker.kill();
             broker = broker.restart();
             awaitAll(broker.bootstrap(), IN_HAND, " with a kill during a backlog");
+            assertDoneInOrder();
         } finally {
             broker.close();
         }
@@ -130,6 +131,7 @@ final class AmqpIT {
             cluster.kill(leader % 3 + 1);
             programs.work(Address.of(cluster, leader));
             awaitAll(cluster.bootstrap(), IN_HAND, " with a kill of a forwarding broker during a backlog");
+            assertDoneInOrder();
         }
     }
 
@@ -232,6 +234,13 @@ final class AmqpIT {
 
     private Process life(ForkedCluster cluster, int broker, String... arguments) throws IOException {
         return programs.run("life.py", Address.of(cluster, broker), arguments);
+    }
+
+    /** The only worker gets the task that was unacked at a crash before any later one. */
+    private void assertDoneInOrder() throws IOException {
+        assertThat(programs.done())
+                .map(task -> Integer.parseInt(task.substring(task.lastIndexOf('-') + 1)))
+                .isSorted();
     }
 
     /** Waits for less time than the 30 s after which a broker gives up a call. */

@@ -66,8 +66,8 @@ final class ArgumentsTest extends BrokerFixture {
                 () -> declare("stream", Map.of("x-queue-type", "stream")));
         assertCloses(
                 540,
-                "NOT_IMPLEMENTED - consumer priority (x-priority) is not supported; omit the argument, or pass 0",
-                () -> consume("plain", Map.of("x-priority", 5)));
+                "NOT_IMPLEMENTED - reading a stream (x-stream-offset) is not supported; omit the argument",
+                () -> consume("plain", Map.of("x-stream-offset", 5)));
         assertCloses(
                 540,
                 "NOT_IMPLEMENTED - direct reply-to (amq.rabbitmq.reply-to) is not supported; declare a reply queue,"

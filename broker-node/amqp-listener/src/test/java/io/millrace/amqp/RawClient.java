@@ -7,6 +7,7 @@ import com.rabbitmq.client.Method;
 import com.rabbitmq.client.impl.AMQImpl;
 import com.rabbitmq.client.impl.Frame;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -47,6 +48,15 @@ final class RawClient implements AutoCloseable {
 
     void send(Method method) throws IOException {
         send(1, method);
+    }
+
+    /** Sends methods on the channels 1, 2 and so on, in one packet. */
+    void sendTogether(Method... methods) throws IOException {
+        ByteArrayOutputStream packet = new ByteArrayOutputStream();
+        for (int i = 0; i < methods.length; i++) {
+            ((com.rabbitmq.client.impl.Method) methods[i]).toFrame(i + 1).writeTo(new DataOutputStream(packet));
+        }
+        packet.writeTo(out);
     }
 
     void open(int channel) throws IOException {
@@ -97,16 +107,18 @@ final class RawClient implements AutoCloseable {
     /** Reads up to the next method of a type. Returns the number of deliveries before it. */
     int skipTo(Class<? extends Method> type) throws IOException {
         int deliveries = 0;
-        while (true) {
-            Frame frame = nextFrame();
-            if (frame.getType() == AMQP.FRAME_METHOD) {
-                Method method = AMQImpl.readMethodFrom(frame.getInputStream());
-                if (type.isInstance(method)) {
-                    return deliveries;
-                }
-                deliveries += method instanceof AMQP.Basic.Deliver ? 1 : 0;
-            }
+        for (Method method = nextMethod(); !type.isInstance(method); method = nextMethod()) {
+            deliveries += method instanceof AMQP.Basic.Deliver ? 1 : 0;
         }
+        return deliveries;
+    }
+
+    Method nextMethod() throws IOException {
+        Frame frame = nextFrame();
+        while (frame.getType() != AMQP.FRAME_METHOD) {
+            frame = nextFrame();
+        }
+        return AMQImpl.readMethodFrom(frame.getInputStream());
     }
 
     @Override

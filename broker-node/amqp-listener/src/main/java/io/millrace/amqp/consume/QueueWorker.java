@@ -2,430 +2,299 @@ package io.millrace.amqp.consume;
 
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Message;
-import io.millrace.amqp.queue.QueueLeader;
-import io.millrace.broker.leader.Retry;
+import io.millrace.amqp.queue.Replies;
+import io.millrace.amqp.wire.AmqpException;
+import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
-import io.millrace.broker.queue.worker.DeliveryWindow;
-import io.millrace.broker.queue.worker.Reservation;
-import io.millrace.broker.queue.worker.Settled;
-import io.millrace.broker.queue.worker.Settling;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.replication.state.queue.QueueChange.Kind;
-import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.Future;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A consumer's session with a queue. It extends the leases of the messages that the client has, and repeats a
- * settlement until it is stored, since AMQP clients do neither. Used on the connection's event loop.
+ * settlement until it is stored, since AMQP clients do neither. It lasts until it is cancelled and its last message is
+ * settled. Used on the connection's event loop, where its futures complete.
  */
-public final class QueueWorker {
-    private static final int MAX_SETTLEMENTS = 1_000;
-
-    /** The delays between this number of attempts add up to about a minute. */
-    private static final int MAX_ATTEMPTS = 200;
-
-    /** How long a worker that leaves waits for the leader to confirm that no delivery is on its way. */
-    private static final int DRAIN_SECONDS = 5;
+public final class QueueWorker implements ChannelCredit.Source {
+    /** A stream that does not answer a drain within this time is replaced, which voids its credit too. */
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
     private final AmqpQueue queue;
-    private final QueueLeader queueLeader;
-    private final EventLoop loop;
+    private final WorkerOptions options;
+    private final WorkerHost host;
     private final Client client;
     private final WorkerSessionProxy session;
-    private final Supplier<CompletableFuture<?>> onLeft;
+    private final SettlementSender settlements;
+    private final LeaseKeeper leases;
     private final CompletableFuture<Boolean> left = new CompletableFuture<>();
+    private CompletableFuture<Boolean> drained = CompletableFuture.completedFuture(true);
+    private long drainNanos;
+    private boolean isCancelled;
 
-    /** The number of requests to settle messages that have no answer yet, or are to be repeated. */
-    private int unanswered;
+    /** Whether the cancel waits for the answer to a drain. The leader may answer two such calls only once. */
+    private boolean isCancelDue;
 
-    /** Acks that wait for the answers to earlier requests. Clients ack one by one, and one request carries all. */
-    private final List<LeasedMessage> acked = new ArrayList<>();
+    /** Null while nothing needs to be timed. */
+    private @Nullable Future<?> timer;
 
-    private boolean isLeaving;
+    /** Receives what the queue sends. */
+    interface Client {
+        /** The leader has admitted a new stream, which has no credit yet. */
+        void connected();
 
-    /** Ends the wait of a worker that leaves for its last deliveries; null: it does not wait. */
-    private @Nullable Future<?> drainTimeout;
+        /** The stream has ended, and with it any credit, pull or drain. */
+        void disconnected();
 
-    /** Receives what the queue sends, on the connection's event loop. */
-    public interface Client {
-        /** Returns the memory for deliveries. Called on any thread. */
-        DeliveryWindow window();
+        /** Takes messages, each of which has to be settled or released. */
+        void delivered(List<Arrived> messages);
 
-        void delivered(QueueWorker worker, List<Arrived> messages);
+        /**
+         * A pull or a drain has ended, after its last delivery.
+         *
+         * @param ready the number of messages that wait in the queue; -1: unknown
+         */
+        void voided(long ready);
 
-        /** No further message comes until there is new credit. */
-        void drained(QueueWorker worker);
+        /** The queue has a message for the next pull. */
+        void available();
 
-        /** The queue is gone. */
-        void ended(QueueWorker worker);
-
-        /** A number of settlements were answered. */
-        void settled(int count);
-
-        /** A crash of this broker does not lose these acks or rejects: they are answered, or another broker has them. */
-        void acksSecured(QueueWorker worker, int count);
-
-        /** An ack had no effect, since the lease of its message had ended. */
-        void ackedLate();
+        /** The queue is gone, or the client may not consume from it. The worker has to be cancelled. */
+        void ended(AmqpException why);
     }
 
-    /**
-     * A message that was delivered.
-     *
-     * @param memory to be closed when the socket has taken the message, or it is not sent
-     */
-    public record Arrived(LeasedMessage held, Message message, Reservation memory) {
-        /** Releases the memory of messages that are not sent, and returns what remains of them. */
-        public static List<LeasedMessage> unsent(List<Arrived> messages) {
-            messages.forEach(one -> one.memory().close());
-            return messages.stream().map(Arrived::held).toList();
-        }
-
-        public boolean isRedelivered() {
-            return held.attempt() > 1;
-        }
-    }
-
-    /**
-     * The result of an extension.
-     *
-     * @param isComplete whether the leader has decided about each lease
-     * @param lost the messages whose leases had ended
-     */
-    public record Extension(boolean isComplete, Set<LeasedMessage> lost) {}
-
-    /**
-     * @param onLeft called when the session has ended; returns the end of the effects
-     * @throws io.millrace.error.FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY
-     */
-    public QueueWorker(
-            AmqpQueue queue,
-            QueueLeader queueLeader,
-            EventLoop loop,
-            Client client,
-            Supplier<CompletableFuture<?>> onLeft) {
-        this.onLeft = onLeft;
+    QueueWorker(AmqpQueue queue, WorkerOptions options, WorkerHost host, Client client) {
         this.queue = queue;
-        this.queueLeader = queueLeader;
-        this.loop = loop;
+        this.options = options;
+        this.host = host;
         this.client = client;
-        this.session = new WorkerSessionProxy(queueLeader, loop, new Receiver());
+        this.session = new WorkerSessionProxy(
+                host.leader(queue), host.loop(), host.window(options.isPolling()), new Receiver());
+        this.settlements = new SettlementSender(session, host);
+        this.leases = new LeaseKeeper(queue, session, host);
+    }
+
+    /** Joins the queue. The client is called in later tasks. */
+    void start() {
+        session.start();
     }
 
     public AmqpQueue queue() {
         return queue;
     }
 
-    /** Returns the length of the queue's leases. */
-    public Duration lease() {
-        return Duration.ofMillis(queue.entry().settings().leaseMillis());
+    // ---- credit
+
+    @Override
+    public void credit(Credit more) {
+        session.call(leader -> leader.credit(more.messages(), more.bytes()));
     }
 
-    /** Whether the queue is gone, or the worker has left it. */
-    public boolean isOver() {
-        return session.isOver();
+    @Override
+    public void pull(Credit most) {
+        session.call(leader -> leader.pull(most.messages(), most.bytes()));
+    }
+
+    @Override
+    public void drain() {
+        awaitDrained();
+        session.call(QueueDispatch.Session::drain);
+    }
+
+    /** Takes back all credit for good. The worker is no consumer of the queue any more. */
+    void cancel() {
+        if (isCancelled) {
+            return;
+        }
+        isCancelled = true;
+        isCancelDue = !drained.isDone();
+        if (!isCancelDue) {
+            awaitDrained();
+            session.call(QueueDispatch.Session::cancel);
+        }
+        leaveIfDone();
+    }
+
+    /** Ends the consumer on the broker's initiative. */
+    void end(AmqpException why) {
+        client.ended(why);
+    }
+
+    private void awaitDrained() {
+        if (session.isOpen()) {
+            drained = new CompletableFuture<>();
+            drainNanos = host.nanos();
+            scheduleStep();
+        }
+    }
+
+    /** Completes when the last drain or cancel has taken effect. */
+    CompletableFuture<?> drained() {
+        return drained;
+    }
+
+    /** Completes when the session has ended. */
+    CompletableFuture<?> left() {
+        return left;
+    }
+
+    private void leaveIfDone() {
+        if (isCancelled && drained.isDone() && leases.isEmpty() && settlements.isEmpty()) {
+            if (timer != null) {
+                timer.cancel(false);
+            }
+            session.leave();
+            left.complete(true);
+        }
+    }
+
+    // ---- messages
+
+    /** Whether a message is yet to be settled. */
+    boolean holds(LeasedMessage message) {
+        return leases.contains(message);
+    }
+
+    /** Without a dead-letter exchange, a rejected message is dropped. */
+    Kind rejectKind() {
+        return queue.hasDeadLetters() ? Kind.REJECT : Kind.ACK;
+    }
+
+    /** Settles messages as {@link SettlementSender#send} does. */
+    void settle(Kind kind, List<LeasedMessage> messages, Credit credit, IntConsumer done) {
+        messages.forEach(leases::remove);
+        settlements.send(kind, messages, credit, count -> {
+            done.accept(count);
+            leaveIfDone();
+        });
+        scheduleStep();
+    }
+
+    /** Returns messages that are not sent to the client. This never counts as a failed delivery. */
+    void release(List<Arrived> unsent) {
+        unsent.forEach(one -> one.memory().close());
+        settle(Kind.RELEASE, unsent.stream().map(Arrived::held).toList(), Credit.NONE, count -> {});
+    }
+
+    private List<Arrived> arrived(List<Delivery> deliveries) {
+        long now = host.nanos();
+        return deliveries.stream().map(delivery -> arrived(delivery, now)).toList();
+    }
+
+    private Arrived arrived(Delivery delivery, long nowNanos) {
+        Message message = Message.of(delivery.record(), queue.name());
+        return new Arrived(
+                new LeasedMessage(
+                        this,
+                        delivery.partition(),
+                        delivery.record().offset(),
+                        delivery.attempt(),
+                        Delivery.sizeOf(delivery.record()),
+                        nowNanos),
+                queue.declared().isQuorum() && delivery.failures() > 0
+                        ? message.returned(delivery.failures())
+                        : message,
+                delivery.memory());
+    }
+
+    // ---- timeouts
+
+    private void scheduleStep() {
+        boolean isIdle = leases.isEmpty() && settlements.isEmpty() && drained.isDone();
+        if (timer == null && !isIdle && !session.isOver()) {
+            timer = host.loop().schedule(this::step, leases.stepNanos(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void step() {
+        timer = null;
+        leases.step();
+        settlements.expire();
+        if (!drained.isDone() && host.nanos() - drainNanos >= DRAIN_TIMEOUT.toNanos()) {
+            session.restart();
+        }
+        scheduleStep();
     }
 
     private final class Receiver implements WorkerSessionProxy.Receiver {
         @Override
-        public DeliveryWindow window() {
-            return client.window();
+        public WorkerOptions options() {
+            return isCancelled ? WorkerOptions.POLLING_LISTENER : options;
+        }
+
+        /** Claims the session's leases. The leader runs these calls before any credit that follows them. */
+        @Override
+        public void opened() {
+            settlements.repeat();
+            leases.extend();
+        }
+
+        @Override
+        public void joined() {
+            client.connected();
+        }
+
+        @Override
+        public void closed() {
+            isCancelDue = false;
+            creditEnded(client::disconnected);
         }
 
         @Override
         public void delivered(List<Delivery> deliveries) {
-            List<Arrived> all = new ArrayList<>(deliveries.size());
-            for (Delivery delivery : deliveries) {
-                all.add(arrived(delivery));
-            }
-            client.delivered(QueueWorker.this, all);
+            List<Arrived> all = arrived(deliveries);
+            all.forEach(one -> leases.add(one.held()));
+            scheduleStep();
+            client.delivered(all);
         }
 
-        private Arrived arrived(Delivery delivery) {
-            Message message = Message.of(delivery.record(), queue.name());
-            return new Arrived(
-                    new LeasedMessage(
-                            QueueWorker.this,
-                            delivery.partition(),
-                            delivery.record().offset(),
-                            delivery.attempt(),
-                            Delivery.sizeOf(delivery.record())),
-                    queue.declared().isQuorum() && delivery.failures() > 0
-                            ? message.returned(delivery.failures())
-                            : message,
-                    delivery.memory());
+        @Override
+        public void deliveredLate(List<Delivery> deliveries) {
+            release(arrived(deliveries));
+        }
+
+        @Override
+        public void pulled(long ready) {
+            if (drained.isDone()) { // otherwise the drain would void the next credit
+                client.voided(ready);
+            }
+        }
+
+        @Override
+        public void available() {
+            client.available();
         }
 
         @Override
         public void drained() {
-            if (isLeaving) {
-                stopWaiting();
+            if (isCancelDue) {
+                isCancelDue = false;
+                session.call(QueueDispatch.Session::cancel);
             } else {
-                client.drained(QueueWorker.this);
+                creditEnded(() -> client.voided(-1));
             }
+        }
+
+        private void creditEnded(Runnable notification) {
+            drained.complete(true);
+            notification.run();
+            leaveIfDone();
+        }
+
+        @Override
+        public void refused() {
+            end(Replies.inExclusiveUse(queue.qualifiedName()));
         }
 
         @Override
         public void ended() {
-            client.ended(QueueWorker.this);
+            settlements.expire();
+            end(Replies.noQueue(queue.qualifiedName()));
         }
-    }
-
-    public void credit(int messages, long bytes) {
-        session.credit(messages, bytes);
-    }
-
-    public void drain() {
-        session.drain();
-    }
-
-    /**
-     * Ends the session once all settlements are answered, and no delivery is on its way. Messages that the client has
-     * must be given back before.
-     */
-    public void leave() {
-        sendAcks();
-        isLeaving = true;
-        if (!session.isOver()) {
-            drainTimeout = loop.schedule(this::stopWaiting, DRAIN_SECONDS, TimeUnit.SECONDS);
-            session.drain(); // else the queue would deliver what the client gives back to the same worker
-        }
-        leaveIfDone();
-    }
-
-    /** Completes, on any thread, when the session has ended after {@link #leave}, and that has had its effects. */
-    public CompletableFuture<?> left() {
-        return left;
-    }
-
-    private void stopWaiting() {
-        if (drainTimeout != null) {
-            drainTimeout.cancel(false);
-            drainTimeout = null;
-        }
-        leaveIfDone();
-    }
-
-    private void leaveIfDone() {
-        if (isLeaving && unanswered == 0 && drainTimeout == null) {
-            isLeaving = false;
-            session.left();
-            var unused = onLeft.get().whenComplete((done, failure) -> left.complete(true));
-        }
-    }
-
-    /** @param isUrgent the consumer waits until the acks are secured, so they do not wait for earlier requests */
-    public void ack(Collection<LeasedMessage> messages, boolean isUrgent) {
-        acked.addAll(messages);
-        if (isUrgent && acked.size() <= MAX_SETTLEMENTS) {
-            sendAcksForReceipt();
-        } else if (isUrgent || unanswered == 0) {
-            sendAcks();
-        }
-    }
-
-    private void sendAcks() {
-        if (acked.isEmpty()) {
-            return;
-        }
-        List<LeasedMessage> all = List.copyOf(acked);
-        acked.clear();
-        settle(runs(all), count -> client.acksSecured(this, count));
-    }
-
-    /** Sends the acks in one request. They are secured by its receipt, or else by its answer. */
-    private void sendAcksForReceipt() {
-        List<Settling> wanted = runs(acked);
-        IntConsumer secured = new PendingAcks(acked.size());
-        acked.clear();
-        unanswered++;
-        session.settle(
-                wanted,
-                () -> session.execute(() -> secured.accept(Integer.MAX_VALUE)),
-                results -> session.execute(() -> answered(wanted, results, secured, null)));
-    }
-
-    /** Reports each ack of a request as secured once. */
-    private final class PendingAcks implements IntConsumer {
-        private int left;
-
-        PendingAcks(int count) {
-            this.left = count;
-        }
-
-        @Override
-        public void accept(int count) {
-            int secured = Math.min(left, count);
-            left -= secured;
-            if (secured > 0) {
-                client.acksSecured(QueueWorker.this, secured);
-            }
-        }
-    }
-
-    /** Ends the delivery of messages that the client rejects, and that have a dead-letter exchange. */
-    public void reject(Collection<LeasedMessage> messages) {
-        sendAcks(); // in the order of the client's methods
-        settle(each(messages, Kind.REJECT), count -> client.acksSecured(this, count));
-    }
-
-    /**
-     * Gives messages back to the queue, at their old places. One log entry has them all: otherwise a later message could
-     * overtake an earlier one.
-     *
-     * @param messages of the client
-     * @param unsent messages that the client has not got: for them this is never a failed delivery
-     * @param returned called with the number of messages that are back
-     */
-    public void giveBack(Collection<LeasedMessage> messages, Collection<LeasedMessage> unsent, IntConsumer returned) {
-        sendAcks(); // in the order of the client's methods
-        List<Settling> all = new ArrayList<>(each(unsent, Kind.RELEASE));
-        all.addAll(each(messages, queue.countsReturns() ? Kind.RETRY : Kind.RELEASE));
-        settle(all, returned);
-    }
-
-    /**
-     * Extends the leases of messages that the client has.
-     *
-     * @param then called on the event loop; never, if there are no messages or the leader does not answer
-     */
-    public void extend(List<LeasedMessage> messages, Consumer<Extension> then) {
-        new ExtensionRequests(messages, then).send();
-    }
-
-    /** Collects the answers to the requests of one extension. */
-    private final class ExtensionRequests {
-        private final List<LeasedMessage> messages;
-        private final Consumer<Extension> then;
-        private final Set<LeasedMessage> lost = new HashSet<>();
-        private int answered;
-        private boolean isComplete = true;
-
-        ExtensionRequests(List<LeasedMessage> messages, Consumer<Extension> then) {
-            this.messages = messages;
-            this.then = then;
-        }
-
-        void send() {
-            for (int from = 0; from < messages.size(); from += MAX_SETTLEMENTS) {
-                List<LeasedMessage> some = messages.subList(from, Math.min(messages.size(), from + MAX_SETTLEMENTS));
-                session.settle(
-                        each(some, Kind.EXTEND), null, results -> session.execute(() -> answered(some, results)));
-            }
-        }
-
-        private void answered(List<LeasedMessage> some, List<Settled> results) {
-            for (int i = 0; i < some.size(); i++) {
-                Fault fault = results.get(i).fault();
-                if (fault != null && fault.code() == ErrorCode.LEASE_EXPIRED) {
-                    lost.add(some.get(i));
-                } else if (fault != null) {
-                    isComplete = false;
-                }
-            }
-            answered += some.size();
-            if (answered == messages.size()) {
-                then.accept(new Extension(isComplete, lost));
-            }
-        }
-    }
-
-    private static List<Settling> each(Collection<LeasedMessage> messages, Kind kind) {
-        return messages.stream()
-                .map(one -> Settling.of(kind, one.partition(), one.offset(), one.attempt(), 0))
-                .toList();
-    }
-
-    /** Joins acks of adjacent messages. Only first deliveries can be acked as a range. */
-    private static List<Settling> runs(Collection<LeasedMessage> messages) {
-        List<LeasedMessage> sorted = new ArrayList<>(messages);
-        sorted.sort(Comparator.comparingInt(LeasedMessage::partition).thenComparingLong(LeasedMessage::offset));
-        List<Settling> runs = new ArrayList<>();
-        for (LeasedMessage one : sorted) {
-            Settling last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
-            boolean isNext = last != null
-                    && last.partition() == one.partition()
-                    && last.to() == one.offset()
-                    && last.attempt() == 1
-                    && one.attempt() == 1
-                    && last.to() - last.offset() < Settling.MOST;
-            if (last != null && isNext) {
-                runs.set(runs.size() - 1, ack(last, last.offset(), last.to() + 1));
-            } else {
-                runs.add(Settling.of(Kind.ACK, one.partition(), one.offset(), one.attempt(), 0));
-            }
-        }
-        return runs;
-    }
-
-    private static Settling ack(Settling like, long from, long to) {
-        return new Settling(Kind.ACK, like.partition(), from, to, like.attempt(), 0, "");
-    }
-
-    private void settle(List<Settling> wanted, IntConsumer done) {
-        for (int from = 0; from < wanted.size(); from += MAX_SETTLEMENTS) {
-            settle(wanted.subList(from, Math.min(wanted.size(), from + MAX_SETTLEMENTS)), done, null);
-        }
-    }
-
-    /** @param earlier the backoff after earlier attempts; null: this is the first one */
-    private void settle(List<Settling> wanted, IntConsumer done, @Nullable Retry earlier) {
-        unanswered++;
-        session.settle(wanted, null, results -> session.execute(() -> answered(wanted, results, done, earlier)));
-    }
-
-    private void answered(List<Settling> wanted, List<Settled> results, IntConsumer done, @Nullable Retry earlier) {
-        boolean mayRetry = earlier == null || earlier.count() + 1 < MAX_ATTEMPTS;
-        List<Settling> again = new ArrayList<>();
-        List<Settling> split = new ArrayList<>();
-        int count = 0;
-        for (int i = 0; i < wanted.size(); i++) {
-            Settling one = wanted.get(i);
-            Fault fault = results.get(i).fault();
-            if (fault != null && fault.code().retry() != ErrorCode.Retry.NEVER && mayRetry) {
-                again.add(one);
-            } else if (fault != null && one.isRun()) {
-                // One lease of the range has ended: the others are still valid.
-                for (long offset = one.offset(); offset < one.to(); offset++) {
-                    split.add(ack(one, offset, offset + 1));
-                }
-            } else {
-                // A late settlement has no reply in AMQP: another client has the message.
-                count += (int) (one.to() - one.offset());
-                if (fault != null && fault.code() == ErrorCode.LEASE_EXPIRED && one.kind() == Kind.ACK) {
-                    client.ackedLate();
-                }
-            }
-        }
-        if (count > 0) {
-            done.accept(count);
-            client.settled(count);
-        }
-        settle(split, done);
-        if (!again.isEmpty()) {
-            unanswered++;
-            Retry retry = earlier == null ? queueLeader.retry() : earlier;
-            retry.schedule(loop, () -> {
-                unanswered--;
-                settle(again, done, retry);
-            });
-        }
-        unanswered--;
-        sendAcks();
-        leaveIfDone();
     }
 }

@@ -8,70 +8,90 @@ import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.netty.channel.EventLoop;
-import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A worker's session at the broker that leads the queue, whichever that is. After a change of leader the worker joins
- * the new one under the same id, so it keeps its leases. The former leader and this broker may learn of the change in
- * either order, so the session reacts to both. Used on the connection's event loop.
+ * A worker's session at the broker that leads the queue, whichever that is. After any failure it opens a new stream
+ * under the same id, so the worker keeps its leases. Credit and unanswered calls end with their stream. The former
+ * leader and this broker may learn of a new leader in either order, so the session reacts to both. Used on the
+ * connection's event loop.
  */
 final class WorkerSessionProxy {
+    /** The maximum number of settlements in one call. */
+    static final int MAX_SETTLEMENTS = 1_000;
 
     private final UUID id = UUID.randomUUID();
     private final QueueLeader queueLeader;
     private final Retry retry;
-    private final EventLoop loop;
+    private final ScheduledExecutorService loop;
+    private final DeliveryWindow window;
     private final Receiver receiver;
     private final Runnable onLeaderChange = this::leadersChanged;
-    private @Nullable SessionListener listener;
+
+    // Null between two streams:
+    private @Nullable Stream stream;
     private QueueDispatch.@Nullable Session session;
+
     private int leader;
-
-    /** The credit that the leader has from the client. */
-    private long messages;
-
-    private long bytes;
-    private boolean isDraining;
     private boolean isOver;
 
     /** Receives what the queue sends, on the event loop. */
     interface Receiver {
-        /** Returns the memory for deliveries. Called on any thread. */
-        DeliveryWindow window();
+        /** Returns the options for a new stream. */
+        WorkerOptions options();
+
+        /** A new stream takes calls. */
+        void opened();
+
+        /** The leader has admitted the stream. */
+        void joined();
+
+        /** The stream has ended. */
+        void closed();
 
         void delivered(List<Delivery> deliveries);
 
+        /** Takes deliveries of an earlier stream. They could overtake newer ones, and their credit is void. */
+        void deliveredLate(List<Delivery> deliveries);
+
+        void pulled(long ready);
+
+        void available();
+
         void drained();
+
+        /** The leader does not admit the worker as a consumer, because it or another one is exclusive. */
+        void refused();
 
         /** The queue is gone. */
         void ended();
     }
 
-    /** Joins the queue. @throws FaultException UNKNOWN_QUEUE, QUEUE_NOT_READY */
-    WorkerSessionProxy(QueueLeader queueLeader, EventLoop loop, Receiver receiver) {
+    WorkerSessionProxy(
+            QueueLeader queueLeader, ScheduledExecutorService loop, DeliveryWindow window, Receiver receiver) {
         this.queueLeader = queueLeader;
         this.retry = queueLeader.retry();
         this.loop = loop;
+        this.window = window;
         this.receiver = receiver;
-        join();
+    }
+
+    /** Opens the first stream. */
+    void start() {
         queueLeader.listen(onLeaderChange);
-        followLeader(); // it may have changed before the listener was added
+        open();
     }
 
-    private void leadersChanged() {
-        execute(this::followLeader);
-    }
-
-    /** Passes a task from another thread to the event loop. */
+    /** Passes a task from any thread to the event loop. */
     void execute(Runnable task) {
         try {
             loop.execute(task);
@@ -80,138 +100,171 @@ final class WorkerSessionProxy {
         }
     }
 
-    /** While no leader is known the session stays where it is, since that broker may still lead. */
-    private void followLeader() {
-        if (queueLeader.hasLeader()) {
-            moved();
-        }
-    }
-
-    private void end() {
-        isOver = true;
-        queueLeader.unlisten(onLeaderChange);
-    }
-
-    private void join() {
-        SessionListener next = new SessionListener();
-        listener = next;
-        leader = queueLeader.leader();
-        QueueDispatch.Session joined = queueLeader.join(leader, id, next);
-        session = joined;
-        if (isDraining) {
-            joined.drain();
-        } else if (messages > 0 || bytes > 0) {
-            joined.credit((int) messages, bytes);
-        }
-    }
-
-    private void joinAgain() {
-        if (isOver || session != null) {
+    private void open() {
+        if (isOver) {
             return;
         }
+        Stream next = new Stream();
+        stream = next;
+        leader = queueLeader.leader();
         try {
-            join();
+            session = queueLeader.join(leader, id, receiver.options(), next);
         } catch (FaultException e) {
-            broken(); // a new leader may not know the queue yet
+            next.end(e.fault()); // a new leader may not know the queue yet
+            return;
         }
+        receiver.opened();
     }
 
-    private void broken() {
+    private void close() {
+        call(QueueDispatch.Session::left);
+        stream = null;
         session = null;
-        if (!queueLeader.exists()) {
-            end();
-            receiver.ended();
+    }
+
+    /** Replaces the current stream after a backoff. */
+    void restart() {
+        if (stream == null) {
+            return;
+        }
+        close();
+        receiver.closed();
+        if (queueLeader.exists()) {
+            retry.schedule(loop, this::open);
         } else {
-            retry.schedule(loop, this::joinAgain);
+            leave();
+            receiver.ended();
         }
     }
 
-    private void moved() {
-        QueueDispatch.Session before = session;
-        if (before != null && queueLeader.leader() != leader) {
-            session = null;
-            before.left();
-            joinAgain();
+    /** While no leader is known the session stays where it is, since that broker may still lead. */
+    private void leadersChanged() {
+        execute(() -> {
+            if (queueLeader.hasLeader()) {
+                followLeader();
+            }
+        });
+    }
+
+    private void followLeader() {
+        if (stream != null && queueLeader.leader() != leader) {
+            close();
+            receiver.closed();
+            open();
         }
     }
 
-    /** Passes what comes on other threads to the event loop. Only the newest one decides about the session. */
-    private final class SessionListener implements WorkerListener {
+    /** Passes what comes on other threads to the event loop. Only the current one decides about the session. */
+    private final class Stream implements WorkerListener {
         private void run(Runnable task) {
             execute(() -> {
-                if (listener == this && !isOver) {
+                if (stream == this) {
                     task.run();
                 }
             });
         }
 
+        private boolean mayDeliver() {
+            return stream == this;
+        }
+
         @Override
         public DeliveryWindow window() {
-            return receiver.window();
+            return window;
+        }
+
+        @Override
+        public void joined() {
+            run(receiver::joined);
         }
 
         @Override
         public void deliver(long asOfPing, List<Delivery> deliveries) {
             execute(() -> {
-                retry.reset();
-                messages -= deliveries.size();
-                for (Delivery delivery : deliveries) {
-                    bytes -= Delivery.sizeOf(delivery.record());
+                if (mayDeliver()) {
+                    retry.reset();
+                    receiver.delivered(deliveries);
+                } else {
+                    receiver.deliveredLate(deliveries);
                 }
-                receiver.delivered(deliveries);
             });
+        }
+
+        @Override
+        public void pulled(long ready) {
+            run(() -> receiver.pulled(ready));
+        }
+
+        @Override
+        public void available() {
+            run(receiver::available);
         }
 
         @Override
         public void drained() {
-            run(() -> {
-                isDraining = false;
-                receiver.drained();
-            });
+            run(receiver::drained);
         }
 
         @Override
         public void moved() {
-            run(WorkerSessionProxy.this::moved);
+            run(WorkerSessionProxy.this::followLeader);
         }
 
         @Override
         public void end(Fault why) {
-            run(WorkerSessionProxy.this::broken);
+            run(() -> failed(why));
         }
     }
 
-    void credit(int moreMessages, long moreBytes) {
-        messages += moreMessages;
-        bytes += moreBytes;
-        QueueDispatch.Session open = session;
-        if (open != null) {
-            open.credit(moreMessages, moreBytes);
+    private void failed(Fault why) {
+        restart();
+        if (why.code() == ErrorCode.QUEUE_IN_EXCLUSIVE_USE) {
+            receiver.refused();
         }
     }
 
-    void drain() {
-        messages = 0;
-        bytes = 0;
-        isDraining = true;
-        QueueDispatch.Session open = session;
-        if (open != null) {
-            open.drain();
+    /** Whether there is a stream that takes calls. */
+    boolean isOpen() {
+        return session != null;
+    }
+
+    /** Makes a call on the current stream. Without one it does nothing. */
+    void call(Consumer<QueueDispatch.Session> call) {
+        if (session != null) {
+            call.accept(session);
         }
     }
 
-    /** @param answer called on any thread */
-    /** @param received called on any thread, if another broker leads the queue and has the settlements */
-    void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
-        QueueDispatch.Session open = session;
-        if (open != null) {
-            open.settle(wanted, open.isRemote() ? received : null, answer);
-        } else {
-            Fault fault = isOver
-                    ? Fault.of(ErrorCode.UNKNOWN_QUEUE, "", "The queue was deleted, or the consumer was cancelled.")
-                    : Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", "The queue currently has no leader. Try again.");
-            answer.accept(Collections.nCopies(wanted.size(), Settled.failed(fault)));
+    /**
+     * Settles messages on the current stream. A temporary failure ends that stream.
+     *
+     * @param answer gets final results on the event loop; not called if there is no stream, or it ends first
+     */
+    void settle(List<Settling> wanted, Credit credit, Consumer<List<Settled>> answer) {
+        Stream sentOn = stream;
+        if (session != null && sentOn != null) {
+            session.settle(
+                    wanted, credit.messages(), credit.bytes(), results -> sentOn.run(() -> answered(results, answer)));
         }
+    }
+
+    private void answered(List<Settled> results, Consumer<List<Settled>> answer) {
+        for (Settled result : results) {
+            Fault fault = result.fault();
+            if (fault != null && isTemporary(fault.code())) {
+                failed(fault);
+                return;
+            }
+        }
+        answer.accept(results);
+    }
+
+    /** Settlements also fail with the fault that ends their stream, such as that of a leader that lags behind. */
+    private static boolean isTemporary(ErrorCode code) {
+        return switch (code) {
+            case UNKNOWN_QUEUE, QUEUE_IN_EXCLUSIVE_USE, CANCELLED -> true;
+            default -> code.retry() != ErrorCode.Retry.NEVER;
+        };
     }
 
     /** Whether the queue is gone, or the worker has left it. */
@@ -219,12 +272,9 @@ final class WorkerSessionProxy {
         return isOver;
     }
 
-    void left() {
-        end();
-        QueueDispatch.Session open = session;
-        session = null;
-        if (open != null) {
-            open.left();
-        }
+    void leave() {
+        isOver = true;
+        queueLeader.unlisten(onLeaderChange);
+        close();
     }
 }

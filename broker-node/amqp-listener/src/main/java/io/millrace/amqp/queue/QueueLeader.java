@@ -3,6 +3,7 @@ package io.millrace.amqp.queue;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import java.util.UUID;
 
 /** The leader of one queue, as its workers reach it. Thread safe. */
@@ -25,5 +26,5 @@ public interface QueueLeader {
     boolean exists();
 
     /** @throws FaultException the worker tries again while the queue exists */
-    QueueDispatch.Session join(int leader, UUID worker, WorkerListener listener);
+    QueueDispatch.Session join(int leader, UUID worker, WorkerOptions options, WorkerListener listener);
 }

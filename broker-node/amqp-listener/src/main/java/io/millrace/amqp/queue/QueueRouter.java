@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +45,6 @@ public final class QueueRouter {
 
     private final Core core;
     private final LeaderClient leaders;
-    private final Executor calls;
     private final LongSupplier nanos;
 
     /** Null: the broker is standalone. */
@@ -56,7 +54,6 @@ public final class QueueRouter {
         Forwarding forwarding = context.forwarding();
         this.core = core;
         this.leaders = context.leaders();
-        this.calls = context.calls();
         this.nanos = context.nanos();
         this.others = forwarding == null ? null : new RemoteQueues(forwarding, core.partitions(), core.logins());
     }
@@ -101,12 +98,8 @@ public final class QueueRouter {
                 : others().append(leader, topic, batch, deadlineNanos);
     }
 
-    /**
-     * Returns the leader of a queue, for its workers.
-     *
-     * @param isPolling they do not count as consumers
-     */
-    public QueueLeader workers(AmqpQueue queue, boolean isPolling) {
+    /** Returns the leader of a queue, for its workers. */
+    public QueueLeader workers(AmqpQueue queue) {
         return new QueueLeader() {
             @Override
             public int leader() {
@@ -142,20 +135,15 @@ public final class QueueRouter {
             }
 
             @Override
-            public QueueDispatch.Session join(int leader, UUID worker, WorkerListener listener) {
+            public QueueDispatch.Session join(int leader, UUID worker, WorkerOptions options, WorkerListener listener) {
                 if (!exists()) { // another queue may have its name by now
                     throw deleted(queue);
                 }
                 return leader == Forwarding.HERE
                         ? core.queues()
                                 .dispatch()
-                                .join(
-                                        caller(queue.topic().namespace()),
-                                        queue.name(),
-                                        worker,
-                                        WorkerOptions.polling(isPolling),
-                                        listener)
-                        : others().join(leader, queue.qualifiedName(), worker, isPolling, listener);
+                                .join(caller(queue.topic().namespace()), queue.name(), worker, options, listener)
+                        : others().join(leader, queue.qualifiedName(), worker, options, listener);
             }
         };
     }
@@ -163,8 +151,8 @@ public final class QueueRouter {
     /** Reports to the leader that a client uses the queue. The leader then also checks for expired messages. */
     public void use(AmqpQueue queue) {
         try {
-            workers(queue, true)
-                    .join(leader(queue.topic()), UUID.randomUUID(), new IdleListener())
+            workers(queue)
+                    .join(leader(queue.topic()), UUID.randomUUID(), WorkerOptions.POLLING_LISTENER, new IdleListener())
                     .left();
         } catch (FaultException e) {
             LOG.debug(
@@ -219,15 +207,6 @@ public final class QueueRouter {
                 .dispatch()
                 .explain(caller(queue.topic().namespace()), queue.name(), Numbers.ALL)
                 .thenApply(all -> all.get(0));
-    }
-
-    /** Returns why a queue delivers nothing at the moment. The future fails if the queue is being deleted. */
-    public CompletableFuture<QueueReason> reason(AmqpQueue queue) {
-        if (leader(queue.topic()) != Forwarding.HERE) {
-            return CompletableFuture.completedFuture(queue)
-                    .thenApplyAsync(any -> status(queue).reason(), calls);
-        }
-        return localState(queue).thenApply(QueueReason.Standing::reason);
     }
 
     /** Returns what this broker knows of a queue's delivery. The future fails if the queue is being deleted. */

@@ -19,6 +19,7 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.v1.DescribeQueueRequest;
@@ -119,8 +120,9 @@ public final class RemoteQueues {
     }
 
     /** As {@link Forwarding#joinQueue}. */
-    QueueDispatch.Session join(int broker, QualifiedName queue, UUID id, boolean isPolling, WorkerListener listener) {
-        return within(queue.namespace(), () -> forwarding.joinQueue(broker, queue.name(), id, isPolling, listener));
+    QueueDispatch.Session join(
+            int broker, QualifiedName queue, UUID id, WorkerOptions options, WorkerListener listener) {
+        return within(queue.namespace(), () -> forwarding.joinQueue(broker, queue.name(), id, options, listener));
     }
 
     /** Returns the state of a queue. Blocks for up to the deadline. */

@@ -15,6 +15,16 @@ public final class Replies {
         return new AmqpException(ReplyCode.NOT_FOUND, "no " + Vhosts.queue(queue));
     }
 
+    public static AmqpException inExclusiveUse(QualifiedName queue) {
+        return new AmqpException(ReplyCode.ACCESS_REFUSED, Vhosts.queue(queue) + " in exclusive use");
+    }
+
+    public static AmqpException noAnswer(QualifiedName queue) {
+        return new AmqpException(
+                ReplyCode.INTERNAL_ERROR,
+                "timed out waiting for the leader of " + Vhosts.queue(queue) + "; reconnect and try again");
+    }
+
     /** Returns the reply to a failure of an operation on a queue. */
     public static AmqpException of(Throwable failure, QualifiedName queue) {
         Throwable cause = Futures.unwrap(failure);

@@ -1,6 +1,7 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.consume.QueueWorker;
+import io.millrace.amqp.consume.ChannelDeliveries;
+import io.millrace.amqp.consume.HeldMessages;
 import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.AmqpFrame;
@@ -18,9 +19,8 @@ final class ClientChannel {
     private final int number;
     private final Outstanding outstanding = new Outstanding();
     private final Publishes publishes;
-    private final HeldMessages messages;
-    private final Subscriptions subscriptions;
-    private final SingleGets gets;
+    private final ChannelDeliveries deliveries;
+    private final ConsumerMethods consumers;
     private final QueueMethods queues;
     private final ExchangeMethods exchanges;
     private final Transactions transactions;
@@ -30,12 +30,12 @@ final class ClientChannel {
         this.connection = connection;
         this.number = number;
         this.publishes = new Publishes(connection, number, outstanding);
-        this.subscriptions = new Subscriptions(connection, number, outstanding);
-        this.messages = subscriptions.messages();
-        this.gets = new SingleGets(connection, number, outstanding, messages);
-        this.queues = new QueueMethods(connection, number, this::settled);
+        this.deliveries = new ChannelDeliveries(new ConnectionHost(connection, number), outstanding);
+        HeldMessages messages = deliveries.messages();
+        this.queues = new QueueMethods(connection, number, messages::settled);
+        this.consumers = new ConsumerMethods(connection, number, deliveries, queues::named);
         this.exchanges = new ExchangeMethods(connection, number, queues::named);
-        this.transactions = new Transactions(connection, number, publishes, messages, this::settled);
+        this.transactions = new Transactions(connection, number, publishes, messages);
     }
 
     void receive(AmqpFrame frame) {
@@ -60,7 +60,12 @@ final class ClientChannel {
                 throw new AmqpException(
                         ReplyCode.UNEXPECTED_FRAME, "expected a content frame, but received a method frame");
             }
-            receive(called);
+            if (consumers.answered().isDone() || called.method() instanceof ClientMethod.Ack) {
+                receive(called);
+            } else {
+                // Clients rarely send a method before the last reply. Only then do the other channels wait too.
+                connection.await(number, called.id(), "", consumers.answered(), done -> receive(frame));
+            }
         } else {
             throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "heartbeat frames must be sent on channel 0");
         }
@@ -76,23 +81,6 @@ final class ClientChannel {
         } else if (method instanceof ClientMethod.ConfirmSelect select) {
             publishes.select();
             reply(select.noWait(), ServerMethod.selectOk());
-        } else if (method instanceof ClientMethod.Ack ack) {
-            messages.ack(ack);
-        } else if (method instanceof ClientMethod.Nack nack) {
-            messages.nack(nack);
-        } else if (method instanceof ClientMethod.Recover recover) {
-            messages.recover(recover);
-            reply(!recover.isAnswered(), ServerMethod.recoverOk());
-        } else if (method instanceof ClientMethod.Qos qos) {
-            subscriptions.prefetch(qos);
-            reply(false, ServerMethod.qosOk());
-        } else if (method instanceof ClientMethod.Consume consume) {
-            subscriptions.consume(consume, queues.named(consume.queue()));
-        } else if (method instanceof ClientMethod.Cancel cancel) {
-            subscriptions.cancel(cancel);
-        } else if (method instanceof ClientMethod.Get get) {
-            String queue = queues.named(get.queue());
-            connection.await(number, called.id(), queue, settled(), done -> gets.get(get, called.id(), queue));
         } else if (method instanceof ClientMethod.ChannelClose) {
             connection.await(number, called.id(), "", end(), done -> {
                 connection.forget(number);
@@ -103,7 +91,10 @@ final class ClientChannel {
                 throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "active=false");
             }
             reply(false, ServerMethod.channelFlowOk(true));
-        } else if (!queues.receive(called) && !exchanges.receive(called) && !transactions.receive(called)) {
+        } else if (!consumers.receive(called)
+                && !queues.receive(called)
+                && !exchanges.receive(called)
+                && !transactions.receive(called)) {
             throw new AmqpException(ReplyCode.CHANNEL_ERROR, "unexpected method on an open channel");
         }
     }
@@ -114,12 +105,8 @@ final class ClientChannel {
         }
     }
 
-    /** Returns when all that the client has published and settled on this channel is stored. */
-    private CompletableFuture<Void> settled() {
-        flush();
-        CompletableFuture<Void> settled = new CompletableFuture<>();
-        outstanding.whenNone(() -> settled.complete(null));
-        return settled;
+    ChannelDeliveries deliveries() {
+        return deliveries;
     }
 
     /** Whether a message of the client waits for memory, or to be stored. */
@@ -129,29 +116,21 @@ final class ClientChannel {
 
     /** Passes on the acks that have arrived. */
     void flush() {
-        messages.flush();
+        deliveries.messages().flush();
     }
 
     void resumeConsumers() {
-        subscriptions.resume();
+        deliveries.resume();
     }
 
-    /** Ends idle sessions. Called every few seconds. */
+    /** Checks the timeouts. Called every few seconds. */
     void tick() {
-        gets.endIdle();
+        deliveries.tick();
     }
 
     /** Cancels the consumers of queues that the client may not read any more. Others get their messages. */
     void checkRights() {
-        for (QueueWorker worker : messages.workers()) {
-            if (!connection
-                    .caller()
-                    .mayOrReport(Operation.READ, Resource.queue(worker.queue().name()))) {
-                subscriptions.ended(worker);
-                gets.ended(worker);
-                messages.revoke(worker);
-            }
-        }
+        deliveries.revoke(queue -> !connection.caller().mayOrReport(Operation.READ, Resource.queue(queue.name())));
     }
 
     /** Closes the channel with a reply. */
@@ -165,10 +144,7 @@ final class ClientChannel {
         CompletableFuture<Void> begun = end;
         if (begun == null) {
             publishes.end();
-            CompletableFuture<Void> autoDeleted = subscriptions.end();
-            gets.end();
-            messages.end();
-            begun = CompletableFuture.allOf(settled(), autoDeleted);
+            begun = consumers.end();
             end = begun;
         }
         return begun;

@@ -1,25 +1,18 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.consume.HeldMessages;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ServerMethod;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * The transactions of a channel: what the client publishes and settles has no effect before its commit. A commit stores
  * the messages first, and then the settlements. If the broker ends in between, the client gets messages again, and loses
  * none.
- *
- * @param settled completes when all that the channel has passed on is stored
  */
-record Transactions(
-        AmqpConnection connection,
-        int channel,
-        Publishes publishes,
-        HeldMessages messages,
-        Supplier<CompletableFuture<Void>> settled) {
+record Transactions(AmqpConnection connection, int channel, Publishes publishes, HeldMessages messages) {
     /** Returns whether the method belongs here. */
     boolean receive(AmqpFrame.OfMethod called) {
         if (called.method() instanceof ClientMethod.TxSelect) {
@@ -30,7 +23,7 @@ record Transactions(
             check();
             CompletableFuture<Void> committed = publishes.commit().thenCompose(stored -> {
                 messages.commit();
-                return settled.get();
+                return messages.settled();
             });
             connection.await(
                     channel, called.id(), "", committed, done -> connection.send(channel, ServerMethod.txCommitOk()));

@@ -2,6 +2,7 @@ package io.millrace.amqp.state;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
 
 /** Counts the publishes and settlements of a channel that are not stored yet, and runs what has to wait for them. */
 public final class Outstanding {
@@ -20,11 +21,18 @@ public final class Outstanding {
     }
 
     /** Runs a task when nothing is outstanding: now, or later. */
-    public void whenNone(Runnable task) {
+    void whenNone(Runnable task) {
         if (count == 0 && waiting.isEmpty()) {
             task.run();
         } else {
             waiting.add(task);
         }
+    }
+
+    /** Completes when nothing is outstanding. */
+    public CompletableFuture<Void> none() {
+        CompletableFuture<Void> none = new CompletableFuture<>();
+        whenNone(() -> none.complete(null));
+        return none;
     }
 }

@@ -1,8 +1,8 @@
 package io.millrace.amqp.topology;
 
-import io.millrace.amqp.consume.QueueWorker;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Declaration;
+import io.millrace.amqp.queue.QueueLeader;
 import io.millrace.amqp.queue.QueueRouter;
 import io.millrace.amqp.queue.RemoteQueues;
 import io.millrace.amqp.queue.Replies;
@@ -12,16 +12,16 @@ import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
-import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.netty.channel.EventLoop;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -300,55 +300,35 @@ public final class AmqpQueues {
                 });
     }
 
-    /**
-     * Starts a consumer of a queue.
-     *
-     * @throws AmqpException if the queue has an exclusive consumer at this broker, or {@code isExclusive} is set and it has any
-     */
-    public QueueWorker join(AmqpQueue queue, boolean isExclusive, EventLoop loop, QueueWorker.Client client) {
-        consumers.add(queue, isExclusive);
-        try {
-            // A channel that closes tells the leader only after left(): so check again at the end of the session.
-            QueueWorker worker = session(queue, false, loop, client, () -> autoDeletes.left(queue));
-            autoDeletes.joined(queue);
-            return worker;
-        } catch (AmqpException e) {
-            consumers.remove(queue);
-            throw e;
-        }
-    }
-
-    /** Starts a session that does not count as a consumer. */
-    public QueueWorker read(AmqpQueue queue, EventLoop loop, QueueWorker.Client client) {
-        return session(queue, true, loop, client, () -> CompletableFuture.completedFuture(true));
-    }
-
-    private QueueWorker session(
-            AmqpQueue queue,
-            boolean isPolling,
-            EventLoop loop,
-            QueueWorker.Client client,
-            Supplier<CompletableFuture<?>> onLeft) {
-        try {
-            return new QueueWorker(queue, router.workers(queue, isPolling), loop, client, onLeft);
-        } catch (FaultException e) {
-            throw Replies.of(e, queue.qualifiedName());
-        }
+    /** Returns the leader of a queue, for its workers. */
+    public QueueLeader leader(AmqpQueue queue) {
+        return router.workers(queue);
     }
 
     /**
-     * Notes the end of a consumer. Its session lasts until the client has settled its messages.
+     * Notes a new consumer at this broker.
      *
-     * @return completes when an auto-delete queue without other consumers is deleted
+     * @throws AmqpException if it conflicts with another consumer here, or the cluster does not support its options yet
      */
-    public CompletableFuture<?> left(AmqpQueue queue) {
+    public void addConsumer(AmqpQueue queue, WorkerOptions options) {
+        if (options.priority() != 0 && core.partitions().image().formats() < Formats.THIRD) {
+            throw AmqpException.unsupported(
+                    "consumer priority (x-priority) during an upgrade",
+                    "after upgrading all brokers, run: millrace cluster finalize");
+        }
+        consumers.add(queue, options.isExclusive());
+        autoDeletes.joined(queue);
+    }
+
+    /** Notes the end of a consumer, and calls {@link #deleteIfUnused}. */
+    public CompletableFuture<?> removeConsumer(AmqpQueue queue) {
         consumers.remove(queue);
-        return autoDeletes.left(queue);
+        return deleteIfUnused(queue);
     }
 
-    /** Returns why a queue delivers nothing at the moment. */
-    public CompletableFuture<QueueReason> reason(AmqpQueue queue) {
-        return router.reason(queue);
+    /** Deletes an auto-delete queue whose last consumer has ended. The future does not fail. */
+    public CompletableFuture<?> deleteIfUnused(AmqpQueue queue) {
+        return autoDeletes.left(queue);
     }
 
     private <T> CompletableFuture<T> run(Supplier<T> work) {

@@ -1,15 +1,17 @@
 package io.millrace.amqp.topology;
 
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.Vhosts;
+import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.ReplyCode;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Counts the consumers of each queue at this broker. Thread safe. */
+/**
+ * Counts the consumers of each queue at this broker. It also keeps them from a queue with an exclusive one while the
+ * leader cannot: during a leader change, or if it runs an earlier release. Thread safe.
+ */
 final class Consumers {
     private final Map<UUID, Count> counts = new ConcurrentHashMap<>();
 
@@ -19,8 +21,7 @@ final class Consumers {
     void add(AmqpQueue queue, boolean exclusive) {
         counts.compute(queue.entry().id(), (id, count) -> {
             if (count != null && (exclusive || count.exclusive())) {
-                throw new AmqpException(
-                        ReplyCode.ACCESS_REFUSED, Vhosts.queue(queue.qualifiedName()) + " in exclusive use");
+                throw Replies.inExclusiveUse(queue.qualifiedName());
             }
             return new Count(queue, count == null ? 1 : count.consumers() + 1, exclusive);
         });

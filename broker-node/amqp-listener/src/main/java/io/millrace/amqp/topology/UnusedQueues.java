@@ -55,8 +55,8 @@ public final class UnusedQueues {
     private void look(AmqpQueue queue) {
         UUID id = queue.entry().id();
         long since = used.computeIfAbsent(id, any -> nanos.getAsLong());
-        var unused = router.reason(queue).thenAccept(reason -> {
-            if (reason != QueueReason.NO_WORKERS) {
+        var unused = router.localState(queue).thenAccept(state -> {
+            if (state.reason() != QueueReason.NO_WORKERS) {
                 used(id);
             } else if (nanos.getAsLong() - since
                             > TimeUnit.MILLISECONDS.toNanos(queue.declared().expiresMillis())

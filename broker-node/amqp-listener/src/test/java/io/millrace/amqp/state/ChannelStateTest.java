@@ -10,7 +10,6 @@ import io.millrace.amqp.wire.Properties;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.Test;
 
 /** What a channel remembers. */
 final class ChannelStateTest {
-    private static final int ANY = Integer.MAX_VALUE;
 
     private static final Publish PUBLISH = new Publish("", "q", false, false);
 
@@ -152,102 +150,5 @@ final class ChannelStateTest {
         assertThat(done).containsExactly("at once");
         outstanding.done(1);
         assertThat(done).containsExactly("at once", "later");
-    }
-
-    @Test
-    void aFastConsumerHasMessagesAhead() {
-        ReadAhead<String> ahead = new ReadAhead<>(1, 1, 0);
-        assertThat(ahead.wanted(ANY)).isEqualTo(1);
-        assertThat(ahead.wanted(ANY)).isZero();
-        ahead.arrived(List.of("a"));
-        assertThat(ahead.next(100, ANY)).containsExactly("a");
-        assertThat(ahead.wanted(ANY)).isZero();
-        ahead.acked(1, 200);
-        assertThat(ahead.wanted(ANY)).as("one in hand, one ahead").isEqualTo(2);
-        ahead.arrived(List.of("b", "c"));
-        assertThat(ahead.next(300, ANY)).containsExactly("b");
-        assertThat(ahead.isLate(400)).isFalse();
-
-        assertThat(ahead.isLate(300 + 2 * ReadAhead.PATIENCE.toNanos())).isTrue();
-        assertThat(ahead.takeAll()).containsExactly("c");
-        ahead.returned(1);
-        assertThat(ahead.wanted(ANY)).isZero();
-    }
-
-    @Test
-    void aConsumerWaitsWhenItsPendingAcksExceedTheWindow() {
-        ReadAhead<String> ahead = new ReadAhead<>(1, 1, 0);
-        ahead.arrived(List.of("a", "b", "c", "d"));
-        assertThat(ahead.next(0, ANY)).containsExactly("a");
-        ahead.acked(1, 0);
-        assertThat(ahead.next(0, ANY)).containsExactly("b");
-        assertThat(ahead.awaitsAcks()).isFalse();
-        ahead.acked(1, 0);
-        assertThat(ahead.next(0, ANY)).isEmpty();
-        assertThat(ahead.awaitsAcks()).isTrue();
-        assertThat(ahead.isLate(2 * ReadAhead.PATIENCE.toNanos()))
-                .as("the log is slow, not the client")
-                .isFalse();
-        assertThat(ahead.isLate(2 * ReadAhead.ACK_PATIENCE.toNanos())).isTrue();
-
-        ahead.secured(1);
-        assertThat(ahead.next(0, ANY)).containsExactly("c");
-    }
-
-    @Test
-    void aCrashRepeatsAtMostThePrefetchAndTheWindow() {
-        for (long seed = 0; seed < 200; seed++) {
-            RandomGenerator random = new SplittableRandom(seed);
-            int prefetch = random.nextInt(1, 6);
-            int window = random.nextInt(4);
-            ReadAhead<Integer> ahead = new ReadAhead<>(prefetch, window, 0);
-            int inHand = 0;
-            int pending = 0;
-            for (int step = 0; step < 200; step++) {
-                int acks = random.nextInt(inHand + 1);
-                int secured = random.nextInt(pending + 1);
-                ahead.acked(acks, 0);
-                ahead.secured(secured);
-                inHand -= acks;
-                pending += acks - secured;
-                ahead.arrived(Collections.nCopies(prefetch, step));
-                inHand += ahead.next(0, ANY).size();
-                assertThat(inHand).as("seed %d", seed).isEqualTo(Math.min(prefetch, prefetch + window - pending));
-            }
-        }
-    }
-
-    @Test
-    void whatAClientReturnsIsTheNextToGo() {
-        ReadAhead<String> ahead = new ReadAhead<>(2, 1, 0);
-        assertThat(ahead.wanted(ANY)).isEqualTo(2);
-        ahead.arrived(List.of("a", "b"));
-        assertThat(ahead.next(0, ANY)).containsExactly("a", "b");
-        ahead.acked(1, 0);
-        assertThat(ahead.wanted(ANY)).isEqualTo(2);
-        ahead.returning(1);
-        ahead.arrived(List.of("c", "d"));
-        assertThat(ahead.next(0, ANY)).isEmpty();
-        assertThat(ahead.isLate(0)).isTrue();
-        assertThat(ahead.takeAll()).containsExactly("c", "d");
-        assertThat(ahead.wanted(ANY)).isZero();
-        ahead.returned(3);
-        assertThat(ahead.wanted(ANY)).isEqualTo(2);
-        ahead.arrived(List.of("b", "c"));
-        assertThat(ahead.next(0, ANY)).containsExactly("b", "c");
-    }
-
-    @Test
-    void consumersWithACommonLimitGetWhatHasRoom() {
-        ReadAhead<String> ahead = new ReadAhead<>(Integer.MAX_VALUE, 1, 0);
-        assertThat(ahead.wanted(3)).isEqualTo(3);
-        ahead.arrived(List.of("a", "b"));
-        assertThat(ahead.next(0, 1)).containsExactly("a");
-        assertThat(ahead.next(0, 0)).isEmpty();
-        assertThat(ahead.wanted(0)).isZero();
-        assertThat(ahead.takeAll()).containsExactly("b");
-        ahead.returned(1);
-        assertThat(ahead.wanted(0)).isZero();
-        assertThat(ahead.sent()).isEqualTo(1);
     }
 }

@@ -275,11 +275,6 @@ public final class Forwarding implements AutoCloseable {
         return WorkRelay.begin(broker, call, outcomes, queue, id, options, listener);
     }
 
-    public QueueDispatch.Session joinQueue(
-            int broker, String queue, UUID id, boolean isPolling, WorkerListener listener) {
-        return joinQueue(broker, queue, id, WorkerOptions.polling(isPolling), listener);
-    }
-
     private <Q, A> StreamRelay<Q, A> relay(int broker, MethodDescriptor<Q, A> method, StreamRelay.Back<A> back) {
         return StreamRelay.begin(broker, newStream(broker, method, currentOptions()), outcomes, back);
     }

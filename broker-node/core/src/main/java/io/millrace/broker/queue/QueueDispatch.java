@@ -124,39 +124,24 @@ public final class QueueDispatch {
         void pinged(long number);
 
         /** Requests the messages that are ready now, in place of any credit. Only for listeners, one at a time. */
-        default void pull(int messages, long bytes) {
-            throw new UnsupportedOperationException();
-        }
+        void pull(int messages, long bytes);
 
         /** Voids all credit, and ends a pull. A listener's session remains a consumer. */
         void drain();
 
         /** As {@link #drain}, and the session is no consumer any more. */
-        default void cancel() {
-            drain();
-        }
+        void cancel();
 
         /**
          * Settles messages and then grants credit, so that the settlements share a log entry with the next leases.
          *
          * @param answer called with the results, in order, on the queues' thread
          */
-        default void settle(List<Settling> wanted, int messages, long bytes, Consumer<List<Settled>> answer) {
-            throw new UnsupportedOperationException();
-        }
+        void settle(List<Settling> wanted, int messages, long bytes, Consumer<List<Settled>> answer);
 
         /** Settles messages without granting credit. */
         default void settle(List<Settling> wanted, Consumer<List<Settled>> answer) {
             settle(wanted, 0, 0, answer);
-        }
-
-        default void settle(List<Settling> wanted, @Nullable Runnable received, Consumer<List<Settled>> answer) {
-            settle(wanted, answer);
-        }
-
-        /** Whether the leader is another process. */
-        default boolean isRemote() {
-            return false;
         }
 
         /** Ends the session, since the stream has ended. */

@@ -20,8 +20,4 @@ public record WorkerOptions(boolean isPolling, boolean isBound, boolean isListen
     public static WorkerOptions consumer(int priority, boolean isExclusive) {
         return new WorkerOptions(false, false, true, priority, isExclusive);
     }
-
-    public static WorkerOptions polling(boolean isPolling) {
-        return new WorkerOptions(isPolling, false, false, 0, false);
-    }
 }

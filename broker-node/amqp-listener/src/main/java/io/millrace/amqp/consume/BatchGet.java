@@ -1,0 +1,173 @@
+package io.millrace.amqp.consume;
+
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Message;
+import io.millrace.amqp.queue.QueueLeader;
+import io.millrace.amqp.queue.Replies;
+import io.millrace.amqp.wire.AmqpException;
+import io.millrace.broker.queue.worker.DeliveryWindow;
+import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.replication.state.queue.QueueChange.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/** Takes the first messages of a queue and settles them, for a tool without an AMQP connection. */
+public final class BatchGet implements QueueWorker.Client {
+    private static final int TIMEOUT_SECONDS = 30;
+
+    private final QueueWorker worker;
+    private final Credit most;
+    private final Outcome outcome;
+    private final CompletableFuture<List<Got>> result = new CompletableFuture<>();
+    private final List<Arrived> taken = new ArrayList<>();
+    private long takenBytes;
+    private int takenBeforePull;
+    private boolean isOver;
+
+    /** What happens to the messages. */
+    public enum Outcome {
+        ACK,
+        REJECT,
+        REQUEUE
+    }
+
+    /** @param remaining the number of messages behind this one */
+    public record Got(Message message, boolean isRedelivered, long remaining) {}
+
+    private record Host(
+            ScheduledExecutorService loop,
+            LongSupplier clock,
+            QueueLeader leader,
+            DeliveryWindow window,
+            Consumer<AmqpException> onFailure)
+            implements WorkerHost {
+        @Override
+        public long nanos() {
+            return clock.getAsLong();
+        }
+
+        @Override
+        public QueueLeader leader(AmqpQueue queue) {
+            return leader;
+        }
+
+        @Override
+        public DeliveryWindow window(boolean isPolling) {
+            return window;
+        }
+
+        @Override
+        public void fail(AmqpException why) {
+            onFailure.accept(why);
+        }
+
+        @Override
+        public void ackedLate() {}
+    }
+
+    private BatchGet(
+            AmqpQueue queue,
+            QueueLeader leader,
+            ScheduledExecutorService loop,
+            LongSupplier nanos,
+            DeliveryWindow window,
+            Credit most,
+            Outcome outcome) {
+        this.most = most;
+        this.outcome = outcome;
+        this.worker = new QueueWorker(
+                queue, WorkerOptions.POLLING_LISTENER, new Host(loop, nanos, leader, window, this::ended), this);
+    }
+
+    /**
+     * Returns the messages once they are settled, or fails with an {@link AmqpException}. Called on any thread.
+     *
+     * @param loop has one thread
+     * @param window is charged with a message only until it has arrived
+     */
+    public static CompletableFuture<List<Got>> run(
+            AmqpQueue queue,
+            QueueLeader leader,
+            ScheduledExecutorService loop,
+            LongSupplier nanos,
+            DeliveryWindow window,
+            Credit most,
+            Outcome outcome) {
+        BatchGet get = new BatchGet(queue, leader, loop, nanos, window, most, outcome);
+        loop.execute(get.worker::start);
+        Future<?> timeout = loop.schedule(
+                () -> get.ended(Replies.noAnswer(queue.qualifiedName())), TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return get.result.whenComplete((all, failure) -> timeout.cancel(false));
+    }
+
+    @Override
+    public void connected() {
+        proceed(true, 0);
+    }
+
+    @Override
+    public void disconnected() {}
+
+    @Override
+    public void delivered(List<Arrived> messages) {
+        if (isOver) {
+            worker.release(messages);
+            return;
+        }
+        for (Arrived one : messages) {
+            one.memory().close();
+            taken.add(one);
+            takenBytes += one.held().bytes();
+        }
+    }
+
+    @Override
+    public void voided(long ready) {
+        proceed(taken.size() > takenBeforePull && ready != 0, Math.max(0, ready));
+    }
+
+    private void proceed(boolean mayHaveMore, long ready) {
+        if (isOver) {
+            return;
+        }
+        if (mayHaveMore && taken.size() < most.messages() && takenBytes < most.bytes()) {
+            takenBeforePull = taken.size();
+            worker.pull(new Credit(most.messages() - taken.size(), most.bytes() - takenBytes));
+            return;
+        }
+        List<Got> all = new ArrayList<>();
+        for (Arrived one : taken) {
+            all.add(new Got(one.message(), one.isRedelivered(), ready + taken.size() - all.size() - 1));
+        }
+        finish(
+                switch (outcome) {
+                    case ACK -> Kind.ACK;
+                    case REJECT -> worker.rejectKind();
+                    case REQUEUE -> Kind.RELEASE; // a look at a message is no failed delivery
+                });
+        var unused = worker.left().thenRun(() -> result.complete(all));
+    }
+
+    @Override
+    public void available() {}
+
+    @Override
+    public void ended(AmqpException why) {
+        if (!isOver) {
+            finish(Kind.RELEASE);
+            result.completeExceptionally(why);
+        }
+    }
+
+    private void finish(Kind kind) {
+        isOver = true;
+        worker.cancel();
+        worker.settle(kind, taken.stream().map(Arrived::held).toList(), Credit.NONE, count -> {});
+    }
+}

@@ -1,0 +1,51 @@
+package io.millrace.amqp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.testing.FullStage;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Deliveries on a standalone broker. */
+@FullStage
+final class DeliveryTest extends DeliveryCases {
+    private static AmqpBroker broker;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        broker = AmqpBroker.start(directory, "amqp.ack-window=100"); // which has no effect
+    }
+
+    @AfterAll
+    static void stop() {
+        broker.close();
+    }
+
+    @Override
+    AmqpBroker broker() {
+        return broker;
+    }
+
+    @Override
+    AmqpBroker otherBroker() {
+        return broker;
+    }
+
+    @Test
+    void aChannelCanHaveOverAThousandConsumers() throws Exception {
+        int count = 1_100;
+        String queue = queueOf(0);
+        Receiver consumers = receiver(1);
+        for (int i = 0; i < count; i++) {
+            consumers.consume(queue);
+        }
+        publish(queue, 0, count + 1);
+        await().atMost(Duration.ofSeconds(40)).until(() -> consumers.received.size() == count);
+        assertThat(consumers.channel.messageCount(queue)).isOne();
+    }
+}
