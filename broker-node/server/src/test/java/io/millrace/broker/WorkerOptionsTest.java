@@ -240,6 +240,23 @@ final class WorkerOptionsTest {
     }
 
     @Test
+    void onlyAListenerMayPull() {
+        WorkRequest pull = WorkRequest.newBuilder()
+                .setPull(WorkRequest.Pull.newBuilder().setMessages(2).setBytes(100))
+                .build();
+        try (Stream listener = new Stream(hello().setListener(true));
+                Stream worker = new Stream(hello())) {
+            assertThat(listener.welcome.getSupportsListeners()).isTrue();
+            assertThat(listener.send(pull).getDeliveries().getMessagesCount()).isEqualTo(2);
+            assertThat(listener.next().getPulled().getReady()).isEqualTo(8);
+            listener.next(WorkResponse::hasAvailable);
+
+            worker.sendOnly(pull);
+            assertThat(worker.failure().getStatus().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        }
+    }
+
+    @Test
     void nothingIsLeasedAheadOfTheCredit() {
         try (Stream worker = new Stream(hello().setLeaseAhead(true))) {
             for (int offset = 0; offset < 3; offset++) {

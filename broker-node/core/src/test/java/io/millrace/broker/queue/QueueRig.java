@@ -24,6 +24,7 @@ import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
@@ -107,6 +108,16 @@ final class QueueRig implements AutoCloseable {
     }
 
     QueueRig(Path directory, int partitions, QueueEntry.Settings settings, Hook hook) {
+        this(directory, partitions, settings, hook, Map.of());
+    }
+
+    /** @param foreignConfig of the topic */
+    QueueRig(
+            Path directory,
+            int partitions,
+            QueueEntry.Settings settings,
+            Hook hook,
+            Map<String, String> foreignConfig) {
         MemoryPartitionIndex index = new MemoryPartitionIndex();
         shardLog = ShardLogs.open(
                 directory.resolve("shard"),
@@ -123,7 +134,7 @@ final class QueueRig implements AutoCloseable {
                 .mapToObj(number -> new ShardCommand.NewPartition(new PartitionId(TOPIC, number), 0, 0))
                 .toList()));
         write(new ShardCommand.OnQueue(TOPIC, ShardCommand.OnQueue.ALL, queue, new QueueChange.Attach(true)));
-        ClusterImage image = image(partitions, settings);
+        ClusterImage image = image(partitions, settings, foreignConfig);
         Partitions known = new Partitions(() -> image, id -> shard, Routes.alone(1, id -> shard.leadership()));
         shards = new LocalShards(() -> List.of(shard));
         dispatch = QueueDispatch.start(
@@ -141,7 +152,7 @@ final class QueueRig implements AutoCloseable {
         var unused = thread.submit(() -> readers.execute(task));
     }
 
-    private ClusterImage image(int partitions, QueueEntry.Settings settings) {
+    private ClusterImage image(int partitions, QueueEntry.Settings settings, Map<String, String> foreignConfig) {
         List<Topic.Partition> chains = KeyRange.divide(partitions).stream()
                 .map(range -> new Topic.Partition(range, List.of(), List.of(new Topic.Link(1, 0, 0))))
                 .toList();
@@ -154,7 +165,7 @@ final class QueueRig implements AutoCloseable {
                 1,
                 chains,
                 Map.of(),
-                Map.of(),
+                foreignConfig,
                 List.of(),
                 Map.of("q", new QueueEntry(queue, "q", QueueEntry.State.LIVE, true, settings)));
         return new ClusterImage(
@@ -165,7 +176,7 @@ final class QueueRig implements AutoCloseable {
                 TopicSet.of(List.of(topic)),
                 List.of(),
                 0,
-                Formats.FIRST,
+                Formats.NEWEST,
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT);
     }
@@ -246,23 +257,43 @@ final class QueueRig implements AutoCloseable {
         explain();
     }
 
+    QueueStats count() {
+        return join(dispatch.count(Caller.BROKER, "q"));
+    }
+
     Hands worker() {
         return worker(WorkerOptions.DEFAULT);
     }
 
     Hands worker(WorkerOptions options) {
-        return new Hands(options);
+        return new Hands(UUID.randomUUID(), options);
     }
 
     /** A worker that takes and settles as it is told. */
     final class Hands implements WorkerListener {
         private final BlockingQueue<Delivery> got = new LinkedBlockingQueue<>();
-        private final QueueDispatch.Session session;
+        private final BlockingQueue<String> notices = new LinkedBlockingQueue<>();
+        private final UUID id;
+        private final WorkerOptions options;
+        final QueueDispatch.Session session;
 
         private final SendWindow window = new SendWindow(admission, Caller.BROKER, why -> {});
 
-        private Hands(WorkerOptions options) {
-            session = dispatch.join(Caller.BROKER, "q", UUID.randomUUID(), options, this);
+        private Hands(UUID id, WorkerOptions options) {
+            this.id = id;
+            this.options = options;
+            session = dispatch.join(Caller.BROKER, "q", id, options, this);
+        }
+
+        /** Returns the same worker on a new stream. */
+        Hands rejoin() {
+            return new Hands(id, options);
+        }
+
+        /** Awaits the next call that is no delivery. */
+        @Nullable
+        String notice() throws InterruptedException {
+            return notices.poll(15, TimeUnit.SECONDS);
         }
 
         Hands credit(int messages) {
@@ -318,13 +349,27 @@ final class QueueRig implements AutoCloseable {
         }
 
         @Override
-        public void drained() {}
+        public void drained() {
+            notices.add("drained");
+        }
+
+        @Override
+        public void pulled(long ready) {
+            notices.add("pulled " + ready);
+        }
+
+        @Override
+        public void available() {
+            notices.add("available");
+        }
 
         @Override
         public void moved() {}
 
         @Override
-        public void end(Fault why) {}
+        public void end(Fault why) {
+            notices.add(why.code().name());
+        }
     }
 
     @Override
