@@ -2,13 +2,14 @@ package io.millrace.amqp.publish;
 
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.QueueRouter;
-import io.millrace.amqp.queue.RemoteQueues;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +35,7 @@ final class LengthGuard {
     private boolean isBusy;
 
     /** @param append stores the message, and calls its argument once with the result */
-    private record Waiter(Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {}
+    private record Waiter(int bytes, Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {}
 
     /** @param calls runs calls that block */
     LengthGuard(AmqpQueue queue, QueueRouter router, EventLoop loop, Executor calls) {
@@ -49,10 +50,10 @@ final class LengthGuard {
         return fault.detail() instanceof Fault.LimitHit hit && hit.name().equals(LIMIT);
     }
 
-    /** Adds a message. Any thread. */
-    void add(Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {
+    /** Adds a message whose body has a size. Any thread. */
+    void add(int bytes, Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {
         loop.execute(() -> {
-            waiting.add(new Waiter(append, answer));
+            waiting.add(new Waiter(bytes, append, answer));
             next();
         });
     }
@@ -72,10 +73,10 @@ final class LengthGuard {
         var unused = CompletableFuture.completedFuture(queue)
                 .thenApplyAsync(router::status, calls)
                 .whenComplete((status, failure) -> loop.execute(() -> {
-                    if (failure == null && !isSecond && room(status) < some.size()) {
+                    if (failure == null && !isSecond && room(some, status).cardinality() < some.size()) {
                         lookAgain(some);
                     } else if (failure == null) {
-                        pass(some, room(status));
+                        pass(some, room(some, status));
                     } else {
                         Fault fault = Waiting.faultOf(failure, queue.name());
                         some.forEach(waiter -> waiter.answer().accept(fault));
@@ -88,15 +89,34 @@ final class LengthGuard {
         var unused = loop.schedule(() -> look(some, true), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private int room(RemoteQueues.Status status) {
-        long ready = Math.max(0, status.pending() - status.leased());
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(0, queue.declared().maxLength() - ready));
+    /** Returns the messages that fit. A small one may fit after a large one has not. */
+    private BitSet room(List<Waiter> some, QueueStats status) {
+        long messages = left(queue.declared().maxLength(), status.ready());
+        long bytes = left(queue.declared().maxBytes(), status.readyBytes());
+        BitSet fitting = new BitSet();
+        for (int i = 0; i < some.size() && messages > 0; i++) {
+            if (some.get(i).bytes() <= bytes) {
+                fitting.set(i);
+                messages--;
+                bytes -= some.get(i).bytes();
+            }
+        }
+        return fitting;
     }
 
-    private void pass(List<Waiter> some, int room) {
-        int fitting = Math.min(some.size(), room);
+    private static long left(long limit, long used) {
+        return limit < 0 ? Long.MAX_VALUE : limit - used;
+    }
+
+    private void pass(List<Waiter> some, BitSet fitting) {
         List<CompletableFuture<?>> stored = new ArrayList<>();
-        for (Waiter waiter : some.subList(0, fitting)) {
+        Fault full = full();
+        for (int i = 0; i < some.size(); i++) {
+            Waiter waiter = some.get(i);
+            if (!fitting.get(i)) {
+                waiter.answer().accept(full);
+                continue;
+            }
             CompletableFuture<Void> one = new CompletableFuture<>();
             stored.add(one);
             waiter.append().accept(fault -> {
@@ -104,15 +124,19 @@ final class LengthGuard {
                 one.complete(null);
             });
         }
-        Fault full = Fault.of(
+        var unused = CompletableFuture.allOf(stored.toArray(CompletableFuture[]::new))
+                .thenRun(() -> loop.execute(this::end));
+    }
+
+    private Fault full() {
+        long limit = queue.declared().maxLength() >= 0
+                ? queue.declared().maxLength()
+                : queue.declared().maxBytes();
+        return Fault.of(
                 ErrorCode.OVERLOADED,
                 queue.entry().resource(),
                 "The queue is full, and was declared with x-overflow=reject-publish.",
-                new Fault.LimitHit(
-                        LIMIT, queue.declared().maxLength(), queue.declared().maxLength() + some.size() - fitting));
-        some.subList(fitting, some.size()).forEach(waiter -> waiter.answer().accept(full));
-        var unused = CompletableFuture.allOf(stored.toArray(CompletableFuture[]::new))
-                .thenRun(() -> loop.execute(this::end));
+                new Fault.LimitHit(LIMIT, limit, limit + 1));
     }
 
     private void end() {

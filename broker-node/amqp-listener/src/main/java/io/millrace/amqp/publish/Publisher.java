@@ -101,7 +101,10 @@ public final class Publisher {
         };
         if (queue.declared().refusesSurplus()) {
             guards.computeIfAbsent(topic, id -> new LengthGuard(queue, router, loops.next(), calls))
-                    .add(done -> sender.add(message.body(), message.headers(queue, read), done), outcome);
+                    .add(
+                            message.body().length,
+                            done -> sender.add(message.body(), message.headers(queue, read), done),
+                            outcome);
         } else {
             sender.add(message.body(), message.headers(queue, read), outcome);
         }

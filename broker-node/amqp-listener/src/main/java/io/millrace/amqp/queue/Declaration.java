@@ -37,7 +37,7 @@ public record Declaration(
 
     private static final int LOOK_AHEAD = 1_000;
 
-    /** How long consumers have to take a message that may not wait: its time to live, or the queue's length, is 0. */
+    /** The shortest time to live of a queue that is not exact. Consumers have this long to take a message. */
     private static final long MOMENT_MILLIS = 100;
 
     /** How long a temporary queue keeps finished messages. With less, a busy one would be trimmed every few seconds. */
@@ -119,9 +119,6 @@ public record Declaration(
         if (value(MAX_PRIORITY) > StrictQueues.HIGHEST_PRIORITY) {
             throw invalid(MAX_PRIORITY, "must be at most " + StrictQueues.HIGHEST_PRIORITY);
         }
-        if (rejects() && value(MAX_BYTES) >= 0) {
-            throw AmqpException.unsupported(OVERFLOW + " = " + REJECT + " with " + MAX_BYTES, "use " + MAX_LENGTH);
-        }
         if (formats >= Formats.THIRD) {
             return new Declaration(durable, exclusive, autoDelete, arguments, true);
         }
@@ -130,6 +127,9 @@ public record Declaration(
         }
         if (deadLettersSurplus()) {
             throw notFinalized(OVERFLOW + " = " + REJECT_TO_DEAD_LETTERS);
+        }
+        if (rejects() && maxBytes() >= 0) {
+            throw notFinalized(OVERFLOW + " = " + REJECT + " with " + MAX_BYTES);
         }
         return this;
     }
@@ -245,7 +245,7 @@ public record Declaration(
         QueueLimits limits = new QueueLimits(
                 ttlMillis(),
                 refusesSurplus() ? 0 : Math.max(0, value(MAX_LENGTH)),
-                Math.max(0, value(MAX_BYTES)),
+                refusesSurplus() ? 0 : Math.max(0, value(MAX_BYTES)),
                 isDiscarded);
         int maxFailures = (int) Math.min(Integer.MAX_VALUE, value(DELIVERY_LIMIT) + 1);
         int lookAhead = value(MAX_BYTES) > 0 ? StrictQueues.FULL_LOOK_AHEAD : LOOK_AHEAD;
@@ -266,7 +266,7 @@ public record Declaration(
     private long ttlMillis() {
         long ttl = value(TTL);
         if (ttl >= 0 || isAlwaysFull()) {
-            return isAlwaysFull() ? MOMENT_MILLIS : Math.max(MOMENT_MILLIS, ttl);
+            return Math.max(isExact ? 1 : MOMENT_MILLIS, isAlwaysFull() ? 0 : ttl); // 0 would mean unlimited
         }
         // Messages with an expiration have to reach the dead-letter exchange without consumers: so the queue has a
         // limit.
@@ -279,13 +279,13 @@ public record Declaration(
     }
 
     /** Returns the time to live of a message in this queue, by its own expiration. */
-    static long ttlMillis(String expiration) {
-        return Math.max(MOMENT_MILLIS, Long.parseLong(expiration));
+    long ttlMillis(String expiration) {
+        return Math.max(isExact ? 0 : MOMENT_MILLIS, Long.parseLong(expiration));
     }
 
     /** Whether publishers get a nack while the queue is full. Else the oldest messages are dropped. */
     public boolean refusesSurplus() {
-        return rejects() && value(MAX_LENGTH) >= 0;
+        return rejects() && (maxLength() >= 0 || maxBytes() >= 0);
     }
 
     private boolean rejects() {
@@ -305,6 +305,11 @@ public record Declaration(
     /** Returns the maximum number of messages that wait; -1: unlimited. */
     public long maxLength() {
         return value(MAX_LENGTH);
+    }
+
+    /** Returns the maximum size of the bodies that wait; -1: unlimited. */
+    public long maxBytes() {
+        return value(MAX_BYTES);
     }
 
     /** Returns how many of some ready messages the length limit leaves. The leader drops the rest a moment later. */

@@ -50,7 +50,8 @@ public record Message(String exchange, String routingKey, byte[] properties, byt
         String expiration = read.expiration();
         if (expiration != null) {
             headers.add(new RecordHeader(
-                    ReservedHeaders.TTL_MILLIS, text(Long.toString(Declaration.ttlMillis(expiration)))));
+                    ReservedHeaders.TTL_MILLIS,
+                    text(Long.toString(queue.declared().ttlMillis(expiration)))));
         }
         return headers;
     }

@@ -3,7 +3,6 @@ package io.millrace.amqp.queue;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.fetch.Fetches.StartPoint;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.leader.LeaderClient;
@@ -13,12 +12,12 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
-import io.millrace.broker.queue.admin.QueueAdmin;
-import io.millrace.broker.queue.admin.QueueHistory;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.common.Faults;
@@ -32,6 +31,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -177,29 +177,20 @@ public final class QueueRouter {
         public void end(Fault why) {}
     }
 
-    /** Returns the state of a queue at its leader. Blocks. */
-    public RemoteQueues.Status status(AmqpQueue queue) {
+    /** Returns the counts of a queue at its leader. Blocks. */
+    public QueueStats status(AmqpQueue queue) {
         return atLeader(
                 queue,
-                deadline -> requireLed(queue, statusHere(queue)),
-                (broker, deadline) -> requireLed(queue, others().status(broker, queue.qualifiedName(), deadline)));
+                deadline -> await(queue, core.queues().dispatch()::count, deadline),
+                (broker, deadline) -> others().status(broker, queue.qualifiedName(), deadline));
     }
 
-    private static RemoteQueues.Status requireLed(AmqpQueue queue, RemoteQueues.Status status) {
-        if (status.reason() == QueueReason.LED_ELSEWHERE) {
-            throw Faults.unavailable(queue.entry().resource(), "The queue currently has no leader. Try again.");
-        }
-        return status;
-    }
-
-    private RemoteQueues.Status statusHere(AmqpQueue queue) {
-        QueueAdmin admin = core.queues().admin();
-        QueueAdmin.Named named = new QueueAdmin.Named(queue.topic(), queue.entry());
-        long pending = admin.standings(named).stream()
-                .mapToLong(standing -> admin.pending(named, standing))
-                .sum();
-        QueueReason.Standing standing = explained(queue).join();
-        return new RemoteQueues.Status(pending, standing.leased(), standing.consumers(), standing.reason());
+    private <T> T await(AmqpQueue queue, BiFunction<Caller, String, CompletableFuture<T>> call, long deadlineNanos) {
+        return Waiting.await(
+                call.apply(caller(queue.topic().namespace()), queue.name()),
+                queue.entry().resource(),
+                deadlineNanos,
+                nanos);
     }
 
     private CompletableFuture<QueueReason.Standing> explained(AmqpQueue queue) {
@@ -222,14 +213,7 @@ public final class QueueRouter {
     public long purge(AmqpQueue queue) {
         return atLeader(
                 queue,
-                deadline -> new QueueHistory(core.queues().admin())
-                        .purge(
-                                caller(queue.topic().namespace()),
-                                queue.name(),
-                                -1,
-                                new StartPoint.AtEnd(),
-                                false,
-                                deadline),
+                deadline -> await(queue, core.queues().dispatch()::purge, deadline),
                 (broker, deadline) -> others().purge(broker, queue.qualifiedName(), deadline));
     }
 

@@ -12,18 +12,22 @@ import io.millrace.broker.forward.Origin;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.ExplainQueueRequest;
+import io.millrace.v1.ExplainQueueResponse;
 import io.millrace.v1.ProducePart;
 import io.millrace.v1.ProduceResult;
 import io.millrace.v1.PurgeQueueRequest;
@@ -83,14 +87,6 @@ public final class RemoteQueues {
         return relay;
     }
 
-    /**
-     * The state of a queue at its leader.
-     *
-     * @param pending unfinished messages, with those that workers have
-     * @param consumers workers at all brokers that wait for messages
-     */
-    public record Status(long pending, long leased, int consumers, QueueReason reason) {}
-
     /** Returns the other broker that leads the queues of a topic, or {@link Forwarding#HERE}. */
     int leader(Topic topic) {
         return partitions.image().topic(topic.id()) == null
@@ -125,12 +121,25 @@ public final class RemoteQueues {
         return within(queue.namespace(), () -> forwarding.joinQueue(broker, queue.name(), id, options, listener));
     }
 
-    /** Returns the state of a queue. Blocks for up to the deadline. */
-    Status status(int broker, QualifiedName queue, long deadlineNanos) {
-        return within(queue.namespace(), () -> describe(broker, queue.name(), deadlineNanos));
+    /** Returns the counts of a queue. Blocks for up to the deadline. */
+    QueueStats status(int broker, QualifiedName queue, long deadlineNanos) {
+        return within(queue.namespace(), () -> {
+            ExplainQueueResponse response = forwarding.callBroker(
+                    broker,
+                    QueueServiceGrpc.getExplainQueueMethod(),
+                    ExplainQueueRequest.newBuilder()
+                            .setQueue(queue.name())
+                            .setWithCounts(true)
+                            .build(),
+                    deadlineNanos);
+            return response.hasCounts()
+                    ? QueueStats.of(response.getCounts())
+                    : estimate(broker, queue.name(), response.getPartitions(0), deadlineNanos);
+        });
     }
 
-    private Status describe(int broker, String queue, long deadlineNanos) {
+    /** Derives the counts at a leader of an earlier release, which reports none. */
+    private QueueStats estimate(int broker, String queue, QueuePartitionReason reason, long deadlineNanos) {
         QueuePartition partition = forwarding
                 .callBroker(
                         broker,
@@ -141,20 +150,18 @@ public final class RemoteQueues {
         if (partition.hasError()) {
             throw FaultCodec.decode(partition.getError()).asException();
         }
-        QueuePartitionReason reason = forwarding
-                .callBroker(
-                        broker,
-                        QueueServiceGrpc.getExplainQueueMethod(),
-                        ExplainQueueRequest.newBuilder().setQueue(queue).build(),
-                        deadlineNanos)
-                .getPartitions(0);
         QueueReason why = QueueReason.valueOf(reason.getReason().name());
+        if (why == QueueReason.LED_ELSEWHERE) {
+            throw Faults.unavailable(QueueEntry.resource(queue), "The queue currently has no leader. Try again.");
+        }
         int atLeast = why == QueueReason.NO_WORKERS ? 0 : 1; // earlier releases do not count consumers
-        return new Status(
-                partition.getPending(),
+        return new QueueStats(
+                Math.max(0, partition.getPending() - reason.getLeased()),
                 reason.getLeased(),
                 reason.hasConsumers() ? reason.getConsumers() : atLeast,
-                why);
+                0,
+                0,
+                0);
     }
 
     /** Drops the messages that wait, and returns their number. Blocks for up to the deadline. */

@@ -4,7 +4,6 @@ import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Declaration;
 import io.millrace.amqp.queue.QueueLeader;
 import io.millrace.amqp.queue.QueueRouter;
-import io.millrace.amqp.queue.RemoteQueues;
 import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.wire.AmqpException;
@@ -18,6 +17,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
+import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -187,10 +187,10 @@ public final class AmqpQueues {
     }
 
     private Figures figures(AmqpQueue queue) {
-        RemoteQueues.Status status = router.status(queue);
+        QueueStats status = router.status(queue);
         return new Figures(
                 queue.name(),
-                queue.declared().kept(Math.max(0, status.pending() - status.leased())),
+                queue.declared().kept(status.ready()),
                 // The leader may not know this broker's newest consumers yet.
                 Math.max(status.consumers(), consumers.of(queue.entry().id())));
     }

@@ -1,0 +1,52 @@
+package io.millrace.amqp.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.name.Namespace;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class DeclarationTest {
+    private static Declaration declared(Map<String, Object> arguments) {
+        return Declaration.of(true, false, false, new HashMap<>(arguments));
+    }
+
+    private static Declaration created(int formats, Map<String, Object> arguments) {
+        return Declaration.ofStored(declared(arguments).forNewQueue(formats).stored());
+    }
+
+    @Test
+    void prioritiesAndTimesToLiveAreExactFromFormats3On() {
+        Map<String, Object> arguments = Map.of("x-max-priority", 255, "x-message-ttl", 7);
+        Declaration old = created(Formats.SECOND, arguments);
+        Declaration exact = created(Formats.THIRD, arguments);
+
+        assertThat(List.of(old.priority(100), exact.priority(100))).containsExactly(12, 100);
+        assertThat(List.of(old.ttlMillis("3"), exact.ttlMillis("3"))).containsExactly(100L, 3L);
+        assertThat(old.settings().limits().ttlMillis()).isEqualTo(100);
+        assertThat(exact.settings().limits().ttlMillis()).isEqualTo(7);
+    }
+
+    @Test
+    void anOldQueueWithMoreThan255PrioritiesCanBeDeclaredAgain() {
+        Declaration old = Declaration.ofStored(Map.of("amqp.argument.x-max-priority", "signedint:1000"));
+
+        old.check(Namespace.DEFAULT.qualify("old"), declared(Map.of("x-max-priority", 1_000)));
+        assertThat(old.priority(255)).isEqualTo(7);
+    }
+
+    @Test
+    void newArgumentsWaitForTheEndOfAnUpgrade() {
+        for (Map<String, Object> arguments : List.<Map<String, Object>>of(
+                Map.of("x-single-active-consumer", true),
+                Map.of("x-overflow", "reject-publish-dlx"),
+                Map.of("x-overflow", "reject-publish", "x-max-length-bytes", 10L))) {
+            assertThatThrownBy(() -> created(Formats.SECOND, arguments)).hasMessageContaining("cluster finalize");
+            assertThat(created(Formats.THIRD, arguments).typedArguments()).isEqualTo(arguments);
+        }
+    }
+}
