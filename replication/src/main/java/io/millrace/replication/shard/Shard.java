@@ -43,6 +43,7 @@ import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.expiry.ProducerExpiry;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.sequence.UniqueIds;
+import io.millrace.replication.write.AttachedCommands;
 import io.millrace.replication.write.ShardWriter;
 import io.millrace.replication.write.WriteRequest;
 import io.millrace.replication.write.WriteRequest.Append;
@@ -60,6 +61,7 @@ import io.millrace.time.Time;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -357,6 +359,11 @@ public final class Shard implements AutoCloseable {
                         command instanceof TrimPartition trim ? starts.part(trim, Expiry.EXTENTS_AT_ONCE) : command,
                         deadlineNanos)
                 .thenApply(CommandOutcome::new);
+    }
+
+    /** Returns the commands that wait for appends. The shard must have been started. */
+    public AttachedCommands attachments() {
+        return Objects.requireNonNull(writer).attachments();
     }
 
     /** Executes commands in their order, without splitting them, in one entry if they fit. */

@@ -47,6 +47,7 @@ final class EntryAssembler {
     private final Sequencer sequencer;
     private final JointSequencer jointly;
     private final UniqueIds ids = new UniqueIds();
+    private final AttachedCommands attachments = new AttachedCommands();
 
     /** @param rows the applied rows, which are read only for batches with message ids */
     EntryAssembler(ShardConfig config, Sequencer.AppliedState applied, Supplier<Rows> rows) {
@@ -72,7 +73,7 @@ final class EntryAssembler {
                 break;
             }
             headerBytes += request.headerBytes();
-            if (headerBytes > MAX_HEADER_BYTES) {
+            if (headerBytes + entry.attachedBytes() > MAX_HEADER_BYTES) {
                 requests.putBack(List.of(request));
                 break;
             }
@@ -92,6 +93,11 @@ final class EntryAssembler {
             }
         }
         return true;
+    }
+
+    /** Any thread. */
+    AttachedCommands attachments() {
+        return attachments;
     }
 
     /** Records that the filled entry is proposed, and returns its number. */
@@ -117,6 +123,10 @@ final class EntryAssembler {
         Sequencer.Assignment assignment = sequencer.assign(fresh.batch(), entry.term(), entry.timeMicros());
         if (assignment instanceof Sequencer.Assigned assigned) {
             entry.add(append, fresh, placed(fresh, assigned.part(), entry));
+            Command attached = attachments.take(append, assigned.part(), entry.term());
+            if (attached != null) {
+                entry.attach(attached);
+            }
         } else if (assignment instanceof Sequencer.Duplicate duplicate) {
             repeat(
                     append,

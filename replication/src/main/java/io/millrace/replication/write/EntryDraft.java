@@ -1,5 +1,6 @@
 package io.millrace.replication.write;
 
+import io.millrace.error.Fault;
 import io.millrace.replication.Appended;
 import io.millrace.replication.ReplicatedLog.Proposal;
 import io.millrace.replication.state.AppendPart;
@@ -57,6 +58,10 @@ public final class EntryDraft {
     /** Requests whose conditions do not hold. If this entry is not applied, they must be checked again. */
     private final List<Rider> refused = new ArrayList<>();
 
+    /** Commands that are written with this entry or not at all. */
+    private final List<Command> attached = new ArrayList<>();
+
+    private int attachedBytes;
     private long payloadBytes;
     private long proposedNanos;
 
@@ -123,6 +128,21 @@ public final class EntryDraft {
         arrived.add(request);
         commands.add(new Asked(request.command(), request));
         payloadBytes += request.payload().remaining();
+    }
+
+    void attach(Command request) {
+        attached.add(request);
+        attachedBytes += request.headerBytes();
+        commands.add(new Asked(request.command(), request));
+    }
+
+    /** Returns the attached commands' share of the header. */
+    int attachedBytes() {
+        return attachedBytes;
+    }
+
+    void failAttached(Fault why) {
+        attached.forEach(request -> request.fail(why));
     }
 
     /** Answers a request that was stored before, once this entry is applied. */

@@ -137,6 +137,10 @@ public final class ShardWriter {
         queue.together(submissions);
     }
 
+    public AttachedCommands attachments() {
+        return assembler.attachments();
+    }
+
     /** Wakes the writer after a change of something that it may wait for. */
     public void poke() {
         queue.poke();
@@ -233,6 +237,7 @@ public final class ShardWriter {
         for (EntryDraft entry : inFlight) {
             entry.requests().forEach(request -> request.fail(unknownOutcome(request)));
             entry.undecided().forEach(request -> request.fail(fault));
+            entry.failAttached(Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, what));
         }
     }
 
@@ -449,6 +454,7 @@ public final class ShardWriter {
             return;
         }
         Fault fault = faultOf(failure);
+        entry.failAttached(fault);
         recovering |= current;
         if (current && fault.code() == ErrorCode.NOT_LEADER && fault.effect() == Effect.NOT_WRITTEN) {
             refused.add(entry);

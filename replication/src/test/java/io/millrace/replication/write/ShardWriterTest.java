@@ -196,6 +196,39 @@ class ShardWriterTest {
         }
     }
 
+    private static CompletableFuture<?> attach(ShardRig rig, long offset) {
+        ShardCommand<?> command = new ShardCommand.DropPartitions(new UUID(7, 7));
+        return Objects.requireNonNull(rig.shard
+                        .attachments()
+                        .attach(P0, rig.shard.leadership().term(), offset, end -> command))
+                .result();
+    }
+
+    @Test
+    void anAttachedCommandIsWrittenOnlyWithTheFirstEntryOfItsAppend() {
+        HeldLog[] log = new HeldLog[1];
+        try (ShardRig rig = held(config(4 << 20, 2, 1 << 20, 100), log, new LocalReplicatedLog<?>[1])) {
+            CompletableFuture<?> refused = attach(rig, 0);
+            CompletableFuture<Appended> repeated = rig.append(P0, TestBatches.plain("a"));
+            awaitWaiting(log[0], 1);
+            log[0].refuse();
+            log[0].open();
+            get(repeated);
+            assertThat(faultOf(refused).effect()).isEqualTo(Effect.NOT_WRITTEN);
+
+            CompletableFuture<?> misplaced = attach(rig, 0);
+            get(rig.append(P0, TestBatches.plain("b")));
+            assertThat(faultOf(misplaced).effect()).isEqualTo(Effect.NOT_WRITTEN);
+
+            CompletableFuture<?> written = attach(rig, 2);
+            get(rig.append(P0, TestBatches.plain("c")));
+            get(written);
+            assertThat(IntStream.rangeClosed(1, 4)
+                            .map(entry -> header(log[0], entry).commands().size()))
+                    .containsExactly(1, 0, 0, 1);
+        }
+    }
+
     @Test
     void leavesNoGapWhereEntriesAreRefused() {
         HeldLog[] log = new HeldLog[1];

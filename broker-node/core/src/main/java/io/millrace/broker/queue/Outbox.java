@@ -1,5 +1,6 @@
 package io.millrace.broker.queue;
 
+import io.millrace.broker.queue.source.AppendLease;
 import io.millrace.broker.queue.source.DelayedRecords;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.state.Job;
@@ -54,11 +55,18 @@ final class Outbox {
     }
 
     /**
-     * Writes the leases of loaded records.
+     * Delivers loaded records: at once if they were leased with their append, or else after their leases are written.
      *
      * @param purgedMicros the last purge that was known when they were assigned
      */
-    void add(List<Assignment> assigned, long purgedMicros) {
+    void add(List<Assignment> assigned, long purgedMicros, AppendLease appendLease) {
+        if (isEmpty()
+                && assigned.stream()
+                        .allMatch(one -> appendLease.covers(one.job().offset(), purgedMicros) && needsNoWrite(one))) {
+            start(assigned, List.of());
+            send();
+            return;
+        }
         unwritten++;
         writer.lease(new WriteDraft.Leasing(
                 assigned.stream().map(Assignment::job).toList(),
@@ -74,6 +82,16 @@ final class Outbox {
                     unwritten--;
                     assigned.forEach(Assignment::cancel);
                 }));
+    }
+
+    /**
+     * A native worker times its lease from a ping that has to precede the lease. Credit that an uncommitted ack may have
+     * freed has to wait for that ack.
+     */
+    private boolean needsNoWrite(Assignment one) {
+        return one.worker().options().isListener()
+                && !known.hasRow(one.job().offset())
+                && one.worker().wanted() >= writer.settling();
     }
 
     boolean isEmpty() {

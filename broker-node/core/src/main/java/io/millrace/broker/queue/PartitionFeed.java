@@ -4,6 +4,7 @@ import com.google.common.primitives.Ints;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.queue.source.AppendLease;
 import io.millrace.broker.queue.source.DelayedRecords;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.RecordLoader;
@@ -26,6 +27,7 @@ import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -75,6 +77,7 @@ public final class PartitionFeed {
     private final Dispatcher dispatcher;
     private final JobLoader bodies;
     private final Outbox outbox;
+    private final AppendLease appendLease;
     private final LeaseEnds ends;
     private final FeedRequests requests;
     private final QueueLimitEnforcer limiting;
@@ -85,6 +88,9 @@ public final class PartitionFeed {
     private boolean isLive;
 
     private boolean isAnnounced;
+
+    /** Calls of {@link #delivered} that wait for records that were leased with their append. Dispatch goes on meanwhile. */
+    private final List<Runnable> suspensions = new ArrayList<>();
 
     /** The outbox's count when unused memory was last released. That waits for the turn after a lease. */
     private long deliveriesAtRelease;
@@ -113,6 +119,10 @@ public final class PartitionFeed {
         this.bodies = new JobLoader(known, log, source, this::turn);
         this.ends = new LeaseEnds(queue, place.resource(), log, known, writes, () -> wakeUp(thread.nanos()));
         this.outbox = new Outbox(queue, place.id().number(), known, later, rows, ends, this::ordered);
+        this.appendLease = new AppendLease(place, queue.id(), term.term(), log, thread::nanos, end -> {
+            writes.raiseHorizon(end);
+            turn();
+        });
         this.requests = new FeedRequests(queue, this, log, new RowCounts(place, queue.id()), rows, known, scan, writes);
         this.limiting = new QueueLimitEnforcer(queue, place, rows, known, scan, writes::retire);
         this.rewinding = new RewindReader(queue, log, source, thread, this::waitAgain);
@@ -159,7 +169,7 @@ public final class PartitionFeed {
             return;
         }
         scan.begin(mark);
-        writes.begin(mark.horizon());
+        writes.raiseHorizon(mark.horizon());
         rewinding.ordered(mark.orders().again());
         backlog.park(now.parked());
         now.returned().forEach(known::add);
@@ -251,7 +261,7 @@ public final class PartitionFeed {
         serve(now);
         boolean isMoreWanted = isMoreWanted(now);
         boolean isScanWanted = queue.isIndexed() ? !writes.isBehind() : isMoreWanted && !rewinding.isOn();
-        if (scan.canReadOn() && (scan.isCatchingUp() || isScanWanted)) {
+        if (scan.canReadOn() && (scan.isCatchingUp() || isScanWanted || appendLease.isUnread(scan.cursor()))) {
             scan.readOn();
         }
         if (!writes.isBehind()) {
@@ -320,7 +330,10 @@ public final class PartitionFeed {
             isAnnounced = true;
             thread.run(queue::resumeListeners);
         }
-        if (isLoaded() && !bodies.isLoading()) {
+        if (!awaitsAppend() || appendLease.isLate(scan.cursor())) {
+            appendLease.withdraw();
+        }
+        if (isLoaded() && !bodies.isLoading() && !appendLease.isOpen(scan.cursor())) {
             requests.startPurge();
         }
         requests.startPulls();
@@ -332,12 +345,30 @@ public final class PartitionFeed {
             requests.endPulls(queue.workers().all(), queue.settings().paused(), now);
         }
         requests.answerCounts();
+        if (awaitsAppend() && scan.isAtEnd()) {
+            appendLease.request(scan.cursor(), queue.workers().wantedByListeners(), writes.horizon());
+        } else if (!appendLease.isOpen(scan.cursor())) {
+            endSuspensions();
+        }
+    }
+
+    /** Whether the next record would be dispatched as soon as it is appended. */
+    private boolean awaitsAppend() {
+        return isStrict
+                && waiting() == 0
+                && isLoaded()
+                && !queue.isIndexed()
+                && !queue.settings().paused()
+                && !queue.isSuspended(place.shard().id())
+                && !isReordering()
+                && queue.workers().wantedByListeners() > 0;
     }
 
     /** Only a strict queue has several leases in flight. Others collect credit meanwhile, for larger deliveries. */
     private boolean mayDispatch() {
         return !queue.settings().paused()
-                && !queue.isSuspended(place.shard().id())
+                && (!queue.isSuspended(place.shard().id()) || !suspensions.isEmpty())
+                && !appendLease.isLate(scan.cursor())
                 && !isReordering()
                 && !bodies.isLoading()
                 && writes.hasRoom()
@@ -351,7 +382,7 @@ public final class PartitionFeed {
         }
         if (!round.assigned().isEmpty()) {
             long purgedMicros = rows.orders().purgedMicros();
-            bodies.load(round.assigned(), loaded -> outbox.add(loaded, purgedMicros));
+            bodies.load(round.assigned(), loaded -> outbox.add(loaded, purgedMicros, appendLease));
         }
     }
 
@@ -397,11 +428,20 @@ public final class PartitionFeed {
         return bodies.isLoading() || !outbox.isEmpty();
     }
 
-    /** Completes when the records that are assigned now are delivered, or the feed has ended. */
+    /** Completes when the records that are leased or assigned now are delivered, or the feed has ended. */
     CompletableFuture<?> delivered() {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        bodies.afterLoad(() -> writes.afterWrites(() -> done.complete(true)));
+        suspensions.add(() -> done.complete(true));
+        appendLease.withdraw();
+        if (!appendLease.isOpen(scan.cursor())) {
+            endSuspensions();
+        }
         return done;
+    }
+
+    private void endSuspensions() {
+        suspensions.forEach(done -> bodies.afterLoad(() -> writes.afterWrites(done)));
+        suspensions.clear();
     }
 
     // ---- workers
@@ -512,7 +552,12 @@ public final class PartitionFeed {
 
     /** Whether the feed can end without loss: it holds no leases, and has read all records that may be leased. */
     boolean isIdle() {
-        return isLive && !scan.isCatchingUp() && leases.isEmpty() && !isLeasing() && writes.isIdle();
+        return isLive
+                && !scan.isCatchingUp()
+                && leases.isEmpty()
+                && !isLeasing()
+                && writes.isIdle()
+                && !appendLease.isOpen(scan.cursor());
     }
 
     /**
@@ -528,6 +573,8 @@ public final class PartitionFeed {
 
     void close() {
         log.close();
+        appendLease.withdraw();
+        endSuspensions();
         bodies.close();
         writes.close();
         requests.close();

@@ -57,6 +57,7 @@ final class QueueWriter {
     private long horizon;
 
     private int returns;
+    private long settling;
     private int discards;
     private boolean isLastAlone;
 
@@ -81,8 +82,8 @@ final class QueueWriter {
         });
     }
 
-    void begin(long firstHorizon) {
-        horizon = firstHorizon;
+    void raiseHorizon(long to) {
+        horizon = Math.max(horizon, to);
     }
 
     long horizon() {
@@ -92,8 +93,15 @@ final class QueueWriter {
     // ---- changes
 
     void settle(Request request) {
-        returns += request.isReturn() ? 1 : 0;
+        count(request, 1);
         add(draft -> draft.add(request));
+    }
+
+    private void count(Request request, int sign) {
+        returns += request.isReturn() ? sign : 0;
+        for (Settlement one : request.settlements()) {
+            settling += sign * (one.to() - one.from());
+        }
     }
 
     void lease(Leasing leasing) {
@@ -158,6 +166,11 @@ final class QueueWriter {
 
     boolean hasUncommittedReturn() {
         return returns > 0;
+    }
+
+    /** Returns the number of records whose settlements are not committed yet. */
+    long settling() {
+        return settling;
     }
 
     boolean hasUncommittedDiscard() {
@@ -255,7 +268,7 @@ final class QueueWriter {
             int from = 0;
             for (Request request : requests) {
                 int to = from + request.settlements().size();
-                returns -= request.isReturn() ? 1 : 0;
+                count(request, -1);
                 request.then().accept(settled.outcomes().subList(from, to));
                 from = to;
             }
@@ -276,7 +289,7 @@ final class QueueWriter {
         }
 
         private void fail(Request request, Fault why) {
-            returns -= request.isReturn() ? 1 : 0;
+            count(request, -1);
             request.failed().accept(why);
         }
     }

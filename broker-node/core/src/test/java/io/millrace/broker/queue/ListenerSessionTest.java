@@ -1,12 +1,14 @@
 package io.millrace.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.QueueRig.Hands;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerOptions;
@@ -103,6 +105,30 @@ final class ListenerSessionTest {
                 .usingRecursiveComparison()
                 .ignoringFields("readyBytes")
                 .isEqualTo(new QueueStats(3, 1, 1, 3, 1, 1));
+    }
+
+    @Test
+    void aWaitingConsumerGetsItsLeaseWithTheAppend() {
+        Hands consumer = consumer(0).credit(10_000);
+        // Repeated, since a slow machine may let such a lease lapse.
+        await().until(() -> {
+            rig.hearWhatWasRead();
+            entries.set(0);
+            publish(1);
+            return consumer.next().attempt() == 1 && entries.get() == 1;
+        });
+    }
+
+    @Test
+    void anAppendLeasesNoMoreThanTheCredit() throws Exception {
+        Hands consumer = consumer(0).credit(1);
+        await().until(() -> rig.explain().get(0).reason() == QueueReason.ALL_DONE);
+        publish(3);
+        expect(consumer, 0, 1);
+        rig.nextTerm();
+        assertThat(consumer.notice()).isEqualTo("QUEUE_NOT_READY");
+        consumer(0);
+        assertCounts(2, 1);
     }
 
     @Test

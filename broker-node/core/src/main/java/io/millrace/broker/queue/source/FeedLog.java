@@ -84,7 +84,7 @@ public final class FeedLog {
         lost.accept(why);
     }
 
-    private void await(CompletableFuture<CommandResult> written, Consumer<QueueResult> then, Consumer<Fault> refused) {
+    void await(CompletableFuture<CommandResult> written, Consumer<QueueResult> then, Consumer<Fault> refused) {
         thread.whenComplete(written, (result, failure) -> {
             if (failure != null) {
                 Fault fault = Waiting.faultOf(failure, place.resource());

@@ -94,6 +94,15 @@ public final class Workers {
         return all.stream().anyMatch(worker -> worker.isWaiting(nowNanos));
     }
 
+    /** As {@link #wanted}, for the standing credit of listeners. */
+    public int wantedByListeners() {
+        long wanted = 0;
+        for (Worker worker : all) {
+            wanted += worker.options().isListener() && !worker.isPulling() ? worker.wanted() : 0;
+        }
+        return (int) Math.min(Integer.MAX_VALUE, wanted);
+    }
+
     /** Returns how many messages the workers have {@link Worker#room room} for. */
     public int deliverable(long nowNanos) {
         long wanted = 0;
