@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * event loop.
  */
 final class SingleGets {
+    /** Limits the pulls of one get, since an older leader's count includes messages that it cannot deliver yet. */
+    private static final int MAX_EMPTY_PULLS = 30;
+
     private final ChannelHost host;
     private final HeldMessages messages;
 
@@ -70,7 +73,9 @@ final class SingleGets {
 
         private boolean isConnected;
         private boolean isPulling;
+        private boolean isCounting;
         private boolean isUsed;
+        private int emptyPulls;
 
         Reader(AmqpQueue queue) {
             this.worker = new QueueWorker(queue, WorkerOptions.POLLING_LISTENER, host, this);
@@ -79,11 +84,12 @@ final class SingleGets {
         void begin(Get get) {
             current = get;
             isUsed = true;
+            emptyPulls = 0;
             pull();
         }
 
         private void pull() {
-            if (isConnected && current != null && found == null) {
+            if (isConnected && current != null && !isCounting) {
                 isPulling = true;
                 worker.pull(Credit.ONE_MESSAGE);
             }
@@ -118,12 +124,23 @@ final class SingleGets {
                 return;
             }
             isPulling = false;
-            if (found == null || ready >= 0) {
+            if (ready >= 0) {
                 answer(ready);
             } else {
+                isCounting = true;
                 var unused = host.count(worker.queue())
-                        .exceptionally(failure -> 0L) // the count is a hint, and the message is leased already
-                        .thenAcceptAsync(this::answer, host.loop());
+                        .exceptionally(failure -> 0L) // the count is only a hint
+                        .thenAcceptAsync(this::counted, host.loop());
+            }
+        }
+
+        /** A leader of an earlier release does not count, and its pull can end before it has read a message. */
+        private void counted(long ready) {
+            isCounting = false;
+            if (found == null && ready > 0 && ++emptyPulls < MAX_EMPTY_PULLS) {
+                pull();
+            } else {
+                answer(ready);
             }
         }
 

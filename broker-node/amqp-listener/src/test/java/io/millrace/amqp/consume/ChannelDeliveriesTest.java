@@ -248,12 +248,14 @@ final class ChannelDeliveriesTest {
     }
 
     @Test
-    void aGetAsksAnOlderLeaderForTheCount() {
+    void aGetAsksAnOlderLeaderForTheCountBeforeItAnswers() {
         var unused = channel.get(QUEUE, true);
         host.stream().joined();
+        host.stream().pulled(-1);
+        expect("poll at 1", "pull 1", "pull 1");
         deliver(host.stream(), 0, 1);
         host.stream().pulled(-1);
-        expect("poll at 1", "pull 1", "got 0, 42 ready");
+        expect("got 0, 42 ready");
     }
 
     @Test
