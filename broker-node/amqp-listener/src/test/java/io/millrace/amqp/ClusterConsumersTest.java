@@ -8,87 +8,75 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.Delivery;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients of one queue at different brokers. Each case runs from each broker, so also from the queue's leader. */
+/**
+ * Clients of one queue at different brokers. The inherited cases run at the two brokers that do not lead the queue. A
+ * parameterized case runs from each broker, so also from the leader.
+ */
 @FullStage
-@Timeout(90)
-final class ClusterConsumersTest {
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class ClusterConsumersTest extends DeliveryCases {
     private static final int BROKERS = 3;
     private static final List<AmqpBroker> brokers = new ArrayList<>();
     private static final List<Connection> connections = new ArrayList<>();
+    private static TestCluster cluster;
+    private static int leader;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        List<Integer> ports = FreePorts.take(3 * BROKERS);
-        String seeds =
-                ports.stream().limit(BROKERS).map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
-        List<Callable<AmqpBroker>> starts = new ArrayList<>();
-        for (int i = 0; i < BROKERS; i++) {
-            int index = i;
-            starts.add(() -> AmqpBroker.start(
-                    directory.resolve("broker-" + index),
-                    "cluster.broker-id=" + (index + 1),
-                    "cluster.seeds=" + seeds,
-                    "cluster.port=" + ports.get(index),
-                    "cluster.raft-port=" + ports.get(BROKERS + index),
-                    "cluster.payload-port=" + ports.get(2 * BROKERS + index),
-                    "limits.bytes-in-flight=8MiB",
-                    "storage.segment-bytes=32MiB",
-                    "storage.shards=1"));
-        }
-        ExecutorService threads = Executors.newFixedThreadPool(BROKERS);
-        try {
-            for (Future<AmqpBroker> started : threads.invokeAll(starts)) {
-                brokers.add(started.get());
-                connections.add(started.get().clients().newConnection());
-            }
-        } finally {
-            threads.shutdown();
-        }
-        awaitLeadersInPlace();
-    }
-
-    /** After a change of its leader, a queue without consumers still counts messages that have expired. */
-    private static void awaitLeadersInPlace() {
-        try (MillraceClient client =
-                Millrace.connect("127.0.0.1:" + brokers.get(0).grpcPort())) {
-            await().atMost(Duration.ofMinutes(2))
-                    .ignoreExceptions()
-                    .until(() -> client.admin().describeCluster().shards().stream()
-                            .allMatch(shard ->
-                                    shard.leader() == shard.replicas().get(0).broker()));
+        cluster = TestCluster.start(
+                directory,
+                BROKERS,
+                AmqpBroker.withListener("limits.bytes-in-flight=8MiB", "storage.segment-bytes=32MiB"));
+        // After a change of its leader, a queue without consumers still counts messages that have expired.
+        cluster.awaitLeadersInPlace();
+        leader = cluster.leader(1, cluster.broker(1).createTopic("on-the-only-shard", 1), 0);
+        for (int id : cluster.ids()) {
+            AmqpBroker broker = new AmqpBroker(cluster.broker(id));
+            brokers.add(broker);
+            connections.add(broker.clients().newConnection());
         }
     }
 
     @AfterAll
     static void stop() {
         connections.forEach(Connection::abort);
-        brokers.parallelStream().forEach(AmqpBroker::close);
+        cluster.close();
         connections.clear(); // a failed test runs again in this process
         brokers.clear();
+    }
+
+    @Override
+    AmqpBroker broker() {
+        return brokers.get(leader % BROKERS); // ids begin at 1
+    }
+
+    @Override
+    AmqpBroker otherBroker() {
+        return brokers.get((leader + 1) % BROKERS);
     }
 
     private static Channel at(int broker) throws IOException {
@@ -235,5 +223,27 @@ final class ClusterConsumersTest {
         channel.basicConsume(queue, true, (tag, message) -> got.add(message.getBody().length), tag -> {});
         await().atMost(Duration.ofSeconds(40))
                 .untilAsserted(() -> assertThat(got).isEqualTo(sizes));
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void theActiveConsumerKeepsItsMessagesAndItsRoleWhenTheLeaderStops() throws Exception {
+        String queue = declare(Map.of("x-single-active-consumer", true));
+        Receiver active = receiver(2);
+        active.consume(queue);
+        Receiver waiting = receiver(2);
+        waiting.consume(queue);
+        publish(queue, 0, 10);
+        Delivery first = active.expect(0, false);
+        Delivery second = active.expect(1, false);
+
+        cluster.stop(leader);
+        active.ack(first);
+        active.process(2, 10);
+        active.ack(second);
+        active.channel.close();
+        publish(queue, 10, 11);
+        waiting.process(10, 11);
+        assertThat(waiting.received).isEmpty();
     }
 }
