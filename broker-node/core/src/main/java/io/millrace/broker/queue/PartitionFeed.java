@@ -1,6 +1,5 @@
 package io.millrace.broker.queue;
 
-import com.google.common.primitives.Ints;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.metadata.routing.Partitions.Place;
@@ -19,8 +18,6 @@ import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
-import io.millrace.error.FaultException;
-import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Range;
@@ -54,7 +51,7 @@ public final class PartitionFeed {
      * Maximum number of records in memory, including those that wait for others of their key or for their time. At this
      * number no more are read.
      */
-    private static final int MAX_KNOWN = 500_000;
+    static final int MAX_KNOWN = 500_000;
 
     /** If shard time is further ahead of its estimate, the scheduled turn comes too late. */
     private static final long SKIP_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
@@ -490,50 +487,8 @@ public final class PartitionFeed {
     /** Returns why nothing is delivered, as far as this partition knows. */
     QueueReason.Standing explain() {
         long now = thread.nanos();
-        long due = Leases.sooner(backlog.nextDueNanos(), nextLaterNanos(now));
-        QueueReason reason = reason(now, due);
-        long dueIn = reason == QueueReason.NOT_DUE ? TimeUnit.NANOSECONDS.toMillis(Math.max(0, due - now)) : 0;
-        return new QueueReason.Standing(
-                place.id().number(),
-                reason,
-                Ints.saturatedCast(waiting() + later.size()),
-                backlog.out(),
-                0,
-                dueIn,
-                reason == QueueReason.ALL_LEASED ? leases.explain(now) : "");
-    }
-
-    private QueueReason reason(long now, long due) {
-        if (!isLive || scan.isCatchingUp()) {
-            return QueueReason.BEGINNING;
-        }
-        if (backlog.ready(now) > 0 || !backlog.index().isEmpty()) {
-            return queue.deliverable() == 0 ? QueueReason.WORKERS_BUSY : QueueReason.BEING_DELIVERED;
-        }
-        if (hasUnread() && backlog.size() < MAX_KNOWN) {
-            return QueueReason.BEING_DELIVERED;
-        }
-        if (backlog.out() > 0) {
-            // A message that was chosen for a worker is on its way: no worker has it yet.
-            return isLeasing() ? QueueReason.BEING_DELIVERED : QueueReason.ALL_LEASED;
-        }
-        if (due != Leases.NEVER) {
-            return QueueReason.NOT_DUE;
-        }
-        if (backlog.size() > 0) {
-            return QueueReason.KEYS_PARKED;
-        }
-        return scan.isAtEnd() && !rewinding.isOn() ? QueueReason.ALL_DONE : QueueReason.BEING_DELIVERED;
-    }
-
-    /** Asks the partition, since the scan is notified of new records later than their publisher. */
-    private boolean hasUnread() {
-        try {
-            PartitionStatus status = place.shard().partition(place.id());
-            return rewinding.isOn() || (status != null && scan.cursor() < status.logEnd());
-        } catch (FaultException e) {
-            return true; // the shard is unavailable, so the end of its log is unknown
-        }
+        return new FeedStatus(this, queue, place, known, scan, rewinding.isOn())
+                .explain(now, Leases.sooner(backlog.nextDueNanos(), nextLaterNanos(now)), later.size());
     }
 
     // ---- end

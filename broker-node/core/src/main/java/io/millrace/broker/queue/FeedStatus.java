@@ -1,0 +1,73 @@
+package io.millrace.broker.queue;
+
+import com.google.common.primitives.Ints;
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.queue.state.Backlog;
+import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.error.FaultException;
+import io.millrace.replication.PartitionStatus;
+import java.util.concurrent.TimeUnit;
+
+/** Explains to operators why a feed delivers nothing. Used on the queues' thread. */
+record FeedStatus(
+        PartitionFeed feed, LiveQueue queue, Place place, KnownRecords known, LogScan scan, boolean isRewinding) {
+    /**
+     * @param due when the next record is due; {@link Leases#NEVER}: none is known
+     * @param delayed the number of delayed records in memory
+     */
+    QueueReason.Standing explain(long now, long due, int delayed) {
+        QueueReason reason = reason(now, due);
+        long dueIn = reason == QueueReason.NOT_DUE ? TimeUnit.NANOSECONDS.toMillis(Math.max(0, due - now)) : 0;
+        return new QueueReason.Standing(
+                place.id().number(),
+                reason,
+                Ints.saturatedCast(feed.waiting() + delayed),
+                known.backlog().out(),
+                0,
+                dueIn,
+                detail(reason, now));
+    }
+
+    private String detail(QueueReason reason, long now) {
+        Leases leases = known.leases();
+        if (reason == QueueReason.WORKERS_BUSY && queue.isStrict() && leases.hasUnclaimed()) {
+            return "To keep the order, a lone consumer also waits for the messages of disconnected workers. "
+                    + leases.explain(now);
+        }
+        return reason == QueueReason.ALL_LEASED ? leases.explain(now) : "";
+    }
+
+    private QueueReason reason(long now, long due) {
+        Backlog backlog = known.backlog();
+        if (!feed.isLoaded()) {
+            return QueueReason.BEGINNING;
+        }
+        if (backlog.ready(now) > 0 || !backlog.index().isEmpty()) {
+            return queue.deliverable() == 0 ? QueueReason.WORKERS_BUSY : QueueReason.BEING_DELIVERED;
+        }
+        if (hasUnread() && backlog.size() < PartitionFeed.MAX_KNOWN) {
+            return QueueReason.BEING_DELIVERED;
+        }
+        if (backlog.out() > 0) {
+            // A message that was chosen for a worker is on its way: no worker has it yet.
+            return feed.isLeasing() ? QueueReason.BEING_DELIVERED : QueueReason.ALL_LEASED;
+        }
+        if (due != Leases.NEVER) {
+            return QueueReason.NOT_DUE;
+        }
+        if (backlog.size() > 0) {
+            return QueueReason.KEYS_PARKED;
+        }
+        return scan.isAtEnd() && !isRewinding ? QueueReason.ALL_DONE : QueueReason.BEING_DELIVERED;
+    }
+
+    /** Asks the partition, since the scan is notified of new records later than their publisher. */
+    private boolean hasUnread() {
+        try {
+            PartitionStatus status = place.shard().partition(place.id());
+            return isRewinding || (status != null && scan.cursor() < status.logEnd());
+        } catch (FaultException e) {
+            return true; // the shard is unavailable, so the end of its log is unknown
+        }
+    }
+}
