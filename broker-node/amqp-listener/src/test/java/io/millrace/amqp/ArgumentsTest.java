@@ -68,20 +68,6 @@ final class ArgumentsTest extends BrokerFixture {
                 540,
                 "NOT_IMPLEMENTED - reading a stream (x-stream-offset) is not supported; omit the argument",
                 () -> consume("plain", Map.of("x-stream-offset", 5)));
-        assertCloses(
-                540,
-                "NOT_IMPLEMENTED - direct reply-to (amq.rabbitmq.reply-to) is not supported; declare a reply queue,"
-                        + " and set reply_to to its name",
-                () -> consume("amq.rabbitmq.reply-to", Map.of()));
-    }
-
-    /** Spring's RabbitTemplate uses a temporary reply queue after this answer. */
-    @Test
-    void aProbeForDirectReplyToFindsNoQueue() throws IOException {
-        assertCloses(
-                404,
-                "NOT_FOUND - no queue 'amq.rabbitmq.reply-to' in vhost '/'",
-                () -> channel.queueDeclarePassive("amq.rabbitmq.reply-to"));
     }
 
     @Test

@@ -3,15 +3,10 @@ package io.millrace.amqp.publish;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.queue.QueueRouter;
-import io.millrace.amqp.route.RoutedMessage;
-import io.millrace.amqp.state.Deaths;
-import io.millrace.amqp.state.Deaths.Death;
 import io.millrace.amqp.state.Deaths.Reason;
-import io.millrace.amqp.state.RoutingKeys;
+import io.millrace.amqp.topology.AmqpExchanges.Target;
 import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.topology.ExchangesByVhost;
-import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.Properties;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.frontend.FrontEndContext;
@@ -164,7 +159,7 @@ public final class DeadLetterMoves {
             for (Browsed one : page.messages()) {
                 LogRecord record = one.record();
                 if (record != null) {
-                    copies.put(record.offset(), copy(queue, one.state(), Message.of(record, name.name())));
+                    copies.put(record.offset(), copy(queue, one.state(), record));
                 }
             }
             OptionalLong next = page.next();
@@ -186,28 +181,33 @@ public final class DeadLetterMoves {
         }
 
         /** Publishes a dead message. Completes when the copies are stored, with whether the queue may forget it. */
-        private CompletableFuture<Boolean> copy(AmqpQueue queue, QueueRecord state, Message message) {
-            Letter letter = letter(queue, state, message);
+        private CompletableFuture<Boolean> copy(AmqpQueue queue, QueueRecord state, LogRecord record) {
+            Message message = Message.of(record, name.name());
+            Instant time = Instant.ofEpochSecond(TimeUnit.MICROSECONDS.toSeconds(state.changedMicros()));
+            Envelope letter = new DeadMessage(queue, message, record.headers(), reason(queue, state), time)
+                    .route(exchanges.of(name.namespace()));
             boolean isKept = queue.declared().keepsDeadLetters();
             if (letter == null || letter.targets().isEmpty()) {
                 return CompletableFuture.completedFuture(letter == null || !isKept);
             }
             Set<UUID> served = copiedTo.getOrDefault(state.offset(), Set.of());
             CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
-            for (AmqpQueue target : letter.targets()) {
-                if (!served.contains(target.entry().id())) {
-                    all = all.thenCombine(publish(letter, target, state.offset(), isKept), Boolean::logicalAnd);
+            for (Target target : letter.targets()) {
+                if (!served.contains(target.queue().entry().id())) {
+                    all = all.thenCombine(
+                            publish(letter, message.body(), target, state.offset(), isKept), Boolean::logicalAnd);
                 }
             }
             return all;
         }
 
-        private CompletableFuture<Boolean> publish(Letter letter, AmqpQueue target, long offset, boolean isKept) {
+        private CompletableFuture<Boolean> publish(
+                Envelope letter, byte[] body, Target target, long offset, boolean isKept) {
             CompletableFuture<Boolean> done = new CompletableFuture<>();
-            publisher.publish(List.of(target), letter.message(), letter.properties(), fault -> {
+            publisher.publish(letter.only(target), body, fault -> {
                 if (fault == null) {
                     copiedTo.computeIfAbsent(offset, any -> ConcurrentHashMap.newKeySet())
-                            .add(target.entry().id());
+                            .add(target.queue().entry().id());
                 }
                 // By default a full queue that refuses messages gets no dead letters either, as in RabbitMQ.
                 done.complete(fault == null || (!isKept && Publisher.isRefusal(fault)));
@@ -238,51 +238,6 @@ public final class DeadLetterMoves {
                         selection,
                         false,
                         nanos.getAsLong() + TIMEOUT_NANOS);
-    }
-
-    /** A dead message as it is published, and the queues that it leads to. */
-    private record Letter(Message message, Properties properties, List<AmqpQueue> targets) {}
-
-    /** Returns null if the message is to be dropped. */
-    private @Nullable Letter letter(AmqpQueue queue, QueueRecord state, Message message) {
-        String exchange = queue.declared().deadLetterExchange();
-        if (exchange == null) {
-            return null;
-        }
-        Reason reason = reason(queue, state);
-        Message letter = message;
-        Properties read;
-        List<String> keys;
-        try {
-            Properties before = Properties.read(message.properties());
-            List<String> own = RoutingKeys.of(message.routingKey(), before.headers());
-            String key = queue.declared().deadLetterKey();
-            Instant time = Instant.ofEpochSecond(TimeUnit.MICROSECONDS.toSeconds(state.changedMicros()));
-            byte[] properties = Properties.edited(
-                    message.properties(),
-                    Deaths.after(
-                            before.headers(),
-                            new Death(queue.name(), reason, time, message.exchange(), own, before.expiration())),
-                    key == null ? Set.of() : Set.of(RoutingKeys.CC),
-                    false);
-            keys = key == null ? own : List.of(key);
-            letter = new Message(exchange, keys.get(0), properties, message.body());
-            read = Properties.read(properties);
-        } catch (AmqpException e) {
-            LOG.warn("Dropped a dead-lettered message of queue {} because its properties are corrupt", queue.name(), e);
-            return null;
-        }
-        Map<String, @Nullable Object> headers = read.headers();
-        try {
-            List<AmqpQueue> targets =
-                    exchanges.of(queue.topic().namespace()).route(exchange, new RoutedMessage(keys, headers)).stream()
-                            .filter(target -> reason == Reason.REJECTED || !Deaths.isCycle(headers, target.name()))
-                            .toList();
-            return new Letter(letter, read, targets);
-        } catch (AmqpException e) {
-            LOG.debug("Cannot route a dead-lettered message of queue {}", queue.name(), e);
-            return new Letter(letter, read, List.of());
-        }
     }
 
     private static Reason reason(AmqpQueue queue, QueueRecord state) {

@@ -3,7 +3,10 @@ package io.millrace.amqp.publish;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.queue.QueueRouter;
-import io.millrace.amqp.wire.Properties;
+import io.millrace.amqp.reply.ReplyAddress;
+import io.millrace.amqp.reply.ReplyRoutes;
+import io.millrace.amqp.state.Deaths.Reason;
+import io.millrace.amqp.topology.AmqpExchanges.Target;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
@@ -18,6 +21,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,6 +46,7 @@ public final class Publisher {
      */
     private final Admission batchMemory;
 
+    private final ReplyRoutes replies;
     private final FullQueues full = new FullQueues();
     private final Map<UUID, BatchSender> senders = new ConcurrentHashMap<>();
     private final Map<UUID, LengthGuard> guards = new ConcurrentHashMap<>();
@@ -58,40 +63,81 @@ public final class Publisher {
         this.calls = context.calls();
         this.clock = clock;
         this.nanos = context.nanos();
+        this.replies = new ReplyRoutes(core.partitions()::image, context);
+    }
+
+    public ReplyRoutes replies() {
+        return replies;
     }
 
     /**
-     * Appends a message to each of some queues, of which there is at least one.
+     * Passes a message to its destinations, of which there is at least one. The messages that one thread publishes to a
+     * destination keep their order.
      *
      * @param stored called once, on any thread, when all queues have the message, or with the first fault
      */
-    public void publish(List<AmqpQueue> queues, Message message, Properties read, Consumer<@Nullable Fault> stored) {
-        if (queues.size() == 1) {
-            publish(queues.get(0), message, read, stored);
-            return;
+    public void publish(Envelope envelope, byte[] body, Consumer<@Nullable Fault> stored) {
+        publish(envelope, body, ConcurrentHashMap.newKeySet(), stored);
+    }
+
+    /** @param refusers the full queues that have dead-lettered the message. Each does so once, which bounds the copies */
+    private void publish(Envelope envelope, byte[] body, Set<UUID> refusers, Consumer<@Nullable Fault> stored) {
+        Message message = envelope.message(body);
+        Consumer<@Nullable Fault> each =
+                afterAll(envelope.targets().size() + envelope.replies().size(), stored);
+        for (Target target : envelope.targets()) {
+            AmqpQueue queue = target.queue();
+            append(
+                    target,
+                    envelope,
+                    message,
+                    queue.declared().deadLettersSurplus()
+                            ? deadLetterIfRefused(queue, envelope, message, refusers, each)
+                            : each);
         }
-        AtomicInteger open = new AtomicInteger(queues.size());
-        AtomicReference<@Nullable Fault> first = new AtomicReference<>();
-        for (AmqpQueue queue : queues) {
-            publish(queue, message, read, fault -> {
-                first.compareAndSet(null, fault);
-                if (open.decrementAndGet() == 0) {
-                    stored.accept(first.get());
-                }
-            });
+        for (ReplyAddress address : envelope.replies()) {
+            replies.send(address, message, () -> each.accept(null));
         }
     }
 
-    /**
-     * Appends a message. The messages that one thread publishes to a queue keep their order.
-     *
-     * @param read what {@code message} has as properties
-     * @param stored called once, on any thread, when a majority of disks has the message, or with the fault
-     */
-    private void publish(AmqpQueue queue, Message message, Properties read, Consumer<@Nullable Fault> stored) {
+    private static Consumer<@Nullable Fault> afterAll(int count, Consumer<@Nullable Fault> stored) {
+        if (count == 1) {
+            return stored;
+        }
+        AtomicInteger open = new AtomicInteger(count);
+        AtomicReference<@Nullable Fault> first = new AtomicReference<>();
+        return fault -> {
+            first.compareAndSet(null, fault);
+            if (open.decrementAndGet() == 0) {
+                stored.accept(first.get());
+            }
+        };
+    }
+
+    /** The refusal is reported after the dead letter is stored, since that uses the publisher's memory. */
+    private Consumer<@Nullable Fault> deadLetterIfRefused(
+            AmqpQueue queue, Envelope envelope, Message message, Set<UUID> refusers, Consumer<@Nullable Fault> stored) {
+        return fault -> {
+            Envelope letter = fault != null
+                            && isRefusal(fault)
+                            && refusers.add(queue.entry().id())
+                    ? new DeadMessage(queue, message, envelope.head().shared(), Reason.MAXLEN, clock.instant())
+                            .route(envelope.exchanges())
+                    : null;
+            if (letter != null && letter.isRouted()) {
+                publish(letter, message.body(), refusers, failure -> stored.accept(failure == null ? fault : failure));
+            } else {
+                stored.accept(fault);
+            }
+        };
+    }
+
+    /** @param stored called once, on any thread, when a majority of disks has the message, or with the fault */
+    private void append(Target target, Envelope envelope, Message message, Consumer<@Nullable Fault> stored) {
+        AmqpQueue queue = target.queue();
         UUID topic = queue.topic().id();
         BatchSender sender = sender(queue.topic());
-        boolean expires = read.expiration() != null;
+        boolean expires = envelope.head().read().expiration() != null;
         Consumer<@Nullable Fault> outcome = fault -> {
             if (expires && !queue.entry().settings().limits().areSet()) {
                 expiring.put(topic, queue);
@@ -103,10 +149,10 @@ public final class Publisher {
             guards.computeIfAbsent(topic, id -> new LengthGuard(queue, router, loops.next(), calls))
                     .add(
                             message.body().length,
-                            done -> sender.add(message.body(), message.headers(queue, read), done),
+                            done -> sender.add(message.body(), envelope.recordHeaders(message, target), done),
                             outcome);
         } else {
-            sender.add(message.body(), message.headers(queue, read), outcome);
+            sender.add(message.body(), envelope.recordHeaders(message, target), outcome);
         }
     }
 

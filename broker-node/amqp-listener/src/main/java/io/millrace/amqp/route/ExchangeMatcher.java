@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** An exchange, with its bindings prepared for the search. Immutable. */
 public final class ExchangeMatcher {
     private final boolean isInternal;
+    private final boolean isDelaying;
     private final @Nullable String alternate;
     private final Function<Search, Collection<Destination>> matcher;
 
@@ -22,7 +23,8 @@ public final class ExchangeMatcher {
         DIRECT,
         FANOUT,
         TOPIC,
-        HEADERS;
+        HEADERS,
+        CONSISTENT_HASH;
 
         /** Returns a type by its name in the protocol; null: there is none. */
         public static @Nullable Type of(String name) {
@@ -35,7 +37,7 @@ public final class ExchangeMatcher {
         }
 
         public String text() {
-            return name().toLowerCase(Locale.ROOT);
+            return this == CONSISTENT_HASH ? "x-consistent-hash" : name().toLowerCase(Locale.ROOT);
         }
 
         /** Returns why a binding's arguments are invalid; null: they are valid. */
@@ -48,14 +50,16 @@ public final class ExchangeMatcher {
      * @param isInternal clients cannot publish to it
      * @param alternate the exchange for messages that match no binding; null: there is none
      */
-    public ExchangeMatcher(Type type, boolean isInternal, @Nullable String alternate, List<Binding> bindings) {
+    public ExchangeMatcher(ExchangeKind kind, boolean isInternal, @Nullable String alternate, List<Binding> bindings) {
         this.isInternal = isInternal;
+        this.isDelaying = kind.isDelaying();
         this.alternate = alternate;
-        this.matcher = switch (type) {
+        this.matcher = switch (kind.type()) {
             case DIRECT -> byKey(bindings);
             case FANOUT -> all(bindings);
             case TOPIC -> byPattern(bindings);
             case HEADERS -> byHeaders(bindings);
+            case CONSISTENT_HASH -> new ConsistentHash(kind.arguments(), bindings)::route;
         };
     }
 
@@ -99,6 +103,10 @@ public final class ExchangeMatcher {
 
     public boolean isInternal() {
         return isInternal;
+    }
+
+    boolean isDelaying() {
+        return isDelaying;
     }
 
     @Nullable

@@ -29,6 +29,15 @@ public record RouteTable(Map<String, ExchangeMatcher> exchanges) {
      * @throws io.millrace.amqp.wire.AmqpException if the search is too expensive
      */
     public Set<String> route(String exchange, RoutedMessage message) {
+        return route(exchange, message, true);
+    }
+
+    /** Returns the queues that a message reaches without passing a delayed message exchange. */
+    public Set<String> routeUndelayed(String exchange, RoutedMessage message) {
+        return route(exchange, message, false);
+    }
+
+    private Set<String> route(String exchange, RoutedMessage message, boolean followsDelays) {
         if (exchange.isEmpty()) {
             return new TreeSet<>(message.keys());
         }
@@ -39,7 +48,7 @@ public record RouteTable(Map<String, ExchangeMatcher> exchanges) {
         while (!open.isEmpty()) {
             String name = open.remove();
             ExchangeMatcher next = seen.add(name) ? exchanges.get(name) : null;
-            if (next == null) {
+            if (next == null || (next.isDelaying() && !followsDelays)) {
                 continue;
             }
             Collection<Destination> found = next.route(search);

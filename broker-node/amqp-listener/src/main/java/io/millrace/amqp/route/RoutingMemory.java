@@ -35,7 +35,8 @@ public final class RoutingMemory {
     /** Returns the estimate for a binding. */
     public static long of(ExchangeEntry source, BindingEntry binding) {
         String key = binding.key();
-        long words = source.type().equals(TOPIC)
+        // A delayed message exchange may route by topic.
+        long words = source.type().equals(TOPIC) || source.type().equals(ExchangeKind.DELAYED)
                 ? 1 + key.chars().filter(each -> each == '.').count()
                 : 0;
         return 2L * key.length()

@@ -1,6 +1,7 @@
 package io.millrace.amqp.route;
 
 import io.millrace.amqp.wire.AmqpException;
+import io.millrace.fields.ContentProperties;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ final class Search {
 
     private final RoutedMessage message;
     private final Map<String, @Nullable Object> comparable = new HashMap<>();
+    private @Nullable Map<String, Object> properties;
     private long steps;
 
     Search(RoutedMessage message) {
@@ -24,6 +26,17 @@ final class Search {
 
     List<String> keys() {
         return message.keys();
+    }
+
+    Map<String, @Nullable Object> headers() {
+        return message.headers();
+    }
+
+    Map<String, Object> properties() {
+        if (properties == null) {
+            properties = ContentProperties.decode(message.properties());
+        }
+        return properties;
     }
 
     boolean hasHeader(String name) {

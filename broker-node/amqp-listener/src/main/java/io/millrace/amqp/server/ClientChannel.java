@@ -18,6 +18,7 @@ final class ClientChannel {
     private final AmqpConnection connection;
     private final int number;
     private final Outstanding outstanding = new Outstanding();
+    private final DirectReplies replies;
     private final Publishes publishes;
     private final ChannelDeliveries deliveries;
     private final ConsumerMethods consumers;
@@ -29,9 +30,10 @@ final class ClientChannel {
     ClientChannel(AmqpConnection connection, int number) {
         this.connection = connection;
         this.number = number;
-        this.publishes = new Publishes(connection, number, outstanding);
         this.deliveries = new ChannelDeliveries(new ConnectionHost(connection, number), outstanding);
         HeldMessages messages = deliveries.messages();
+        this.replies = new DirectReplies(connection, number, messages::skipTag, deliveries::hasTag);
+        this.publishes = new Publishes(connection, number, outstanding, replies);
         this.queues = new QueueMethods(connection, number, messages::settled);
         this.consumers = new ConsumerMethods(connection, number, deliveries, queues::named);
         this.exchanges = new ExchangeMethods(connection, number, queues::named);
@@ -72,6 +74,9 @@ final class ClientChannel {
     }
 
     private void receive(AmqpFrame.OfMethod called) {
+        if (replies.receive(called)) {
+            return;
+        }
         ClientMethod method = called.method();
         if (connection.caller().access() != null) {
             Rights.check(connection.caller(), Rights.of(method, queues::named));
@@ -144,6 +149,7 @@ final class ClientChannel {
         CompletableFuture<Void> begun = end;
         if (begun == null) {
             publishes.end();
+            replies.end();
             begun = consumers.end();
             end = begun;
         }

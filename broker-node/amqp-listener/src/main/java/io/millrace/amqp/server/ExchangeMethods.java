@@ -1,9 +1,12 @@
 package io.millrace.amqp.server;
 
 import io.millrace.amqp.topology.AmqpExchanges;
+import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.ClientMethod;
+import io.millrace.amqp.wire.Names;
 import io.millrace.amqp.wire.ServerMethod;
+import io.millrace.broker.name.QualifiedName;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -16,6 +19,14 @@ import java.util.function.UnaryOperator;
 record ExchangeMethods(AmqpConnection connection, int channel, UnaryOperator<String> named) {
     /** Returns whether the method belongs here. */
     boolean receive(AmqpFrame.OfMethod called) {
+        ClientMethod resolved = Names.ofExchanges(called.method(), connection.exchanges()::resolve);
+        if (!resolved.equals(called.method())) { // the channel has checked the rights for other names
+            Rights.check(connection.caller(), Rights.of(resolved, named));
+        }
+        return run(new AmqpFrame.OfMethod(channel, called.id(), resolved));
+    }
+
+    private boolean run(AmqpFrame.OfMethod called) {
         AmqpExchanges exchanges = connection.exchanges();
         if (called.method() instanceof ClientMethod.ExchangeDeclare declare) {
             Runnable beforeCreation = () -> Rights.check(connection.caller(), Rights.ofCreation(declare));
@@ -29,17 +40,23 @@ record ExchangeMethods(AmqpConnection connection, int channel, UnaryOperator<Str
         } else if (called.method() instanceof ClientMethod.Bind bind) {
             ClientMethod.Bind full = bind.isQueue() ? complete(bind) : bind;
             exchanges.checkBind(full);
-            if (bind.isQueue() && bind.isAdded()) {
-                var unused = connection
-                        .services()
-                        .queues()
-                        .get(connection.caller().qualify(full.destination()), connection.id());
+            if (bind.isQueue()) {
+                checkQueue(full);
             }
             call(called, () -> exchanges.bind(full), bind.noWait(), ServerMethod.bindOk(bind));
         } else {
             return false;
         }
         return true;
+    }
+
+    /** Refuses another connection's exclusive queue. Only an unbind accepts a queue that does not exist. */
+    private void checkQueue(ClientMethod.Bind bind) {
+        AmqpQueues queues = connection.services().queues();
+        QualifiedName name = connection.caller().qualify(bind.destination());
+        if (bind.isAdded() || queues.find(name) != null) {
+            var unused = queues.get(name, connection.id());
+        }
     }
 
     /** Without a queue, the last declared one is meant, and without a routing key too, the queue's name is the key. */

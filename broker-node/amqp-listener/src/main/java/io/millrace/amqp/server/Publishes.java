@@ -1,18 +1,14 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.publish.Envelope;
 import io.millrace.amqp.publish.Publisher;
-import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.Message;
-import io.millrace.amqp.route.RoutedMessage;
 import io.millrace.amqp.state.ContentAssembly;
 import io.millrace.amqp.state.Outstanding;
-import io.millrace.amqp.state.RoutingKeys;
 import io.millrace.amqp.topology.AmqpExchanges;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.AmqpFrameWriter;
 import io.millrace.amqp.wire.ClientMethod.Publish;
-import io.millrace.amqp.wire.Properties;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.admission.Admission;
@@ -23,8 +19,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -38,12 +32,6 @@ final class Publishes {
     /** The id of basic.publish, for replies that come after the method. */
     private static final int PUBLISH = 60 << 16 | 40;
 
-    /** An estimate of the objects of a message. */
-    private static final int MESSAGE_BYTES = 768;
-
-    /** An estimate of the further objects for each queue. */
-    private static final int QUEUE_BYTES = 512;
-
     /** How long a large message waits for the memory to be returned. Meanwhile it delays other large uploads. */
     private static final int RETURN_WAIT_SECONDS = 3;
 
@@ -53,7 +41,7 @@ final class Publishes {
     private final int channel;
     private final Outstanding outstanding;
     private final AmqpExchanges exchanges;
-
+    private final DirectReplies replies;
     private final ContentAssembly assembly;
 
     private @Nullable ConfirmSender confirms;
@@ -67,32 +55,31 @@ final class Publishes {
     /** The number of messages that wait to be stored. */
     private int inFlight;
 
-    Publishes(AmqpConnection connection, int channel, Outstanding outstanding) {
+    Publishes(AmqpConnection connection, int channel, Outstanding outstanding, DirectReplies replies) {
         this.connection = connection;
         this.services = connection.services();
         this.inbox = connection.inbox();
         this.channel = channel;
         this.outstanding = outstanding;
         this.exchanges = connection.exchanges();
-
+        this.replies = replies;
         this.assembly = new ContentAssembly(connection.socket().alloc());
     }
 
     /**
      * Where a message goes.
      *
-     * @param properties as consumers get them
      * @param bytes the memory that the message takes
      */
-    private record Route(Publish method, byte[] properties, Properties read, List<AmqpQueue> queues, long bytes) {
+    private record Route(Publish method, Envelope envelope, long bytes) {
         boolean isReturned() {
-            return queues.isEmpty() && method.mandatory();
+            return !envelope.isRouted() && method.mandatory();
         }
 
         /** Returns the lane of the message's memory; null: it is dropped at once, or is a small reply. */
         @Nullable
         Lane lane() {
-            if (!queues.isEmpty()) {
+            if (envelope.isRouted()) {
                 return Lane.APPEND;
             }
             return method.mandatory() && bytes > Admission.SMALL_BYTES ? Lane.SOCKET : null;
@@ -119,6 +106,15 @@ final class Publishes {
         if (uncommitted == null) {
             uncommitted = new ArrayList<>();
         }
+    }
+
+    boolean isConfirming() {
+        return confirms != null;
+    }
+
+    /** Returns the number of messages whose confirm waits for their queues. */
+    int unconfirmed() {
+        return confirms == null ? 0 : inFlight;
     }
 
     boolean isTransactional() {
@@ -168,33 +164,23 @@ final class Publishes {
     /** Checks and routes the complete message. Its parsed headers do not outlive this call. */
     private Route route() {
         Publish method = assembly.method();
-        byte[] properties = assembly.properties();
-        Properties read = check(Properties.readPublished(properties));
-        List<String> keys = RoutingKeys.of(method.routingKey(), read.headers());
-        if (method.exchange().isEmpty() && connection.caller().access() != null) {
-            Rights.check(connection.caller(), Rights.ofRoutes(keys));
+        Envelope envelope = Envelope.published(
+                exchanges,
+                method.exchange(),
+                method.routingKey(),
+                assembly.properties(),
+                connection.user(),
+                this::checkQueues);
+        if (envelope.wantsDirectReply()) {
+            envelope = envelope.withReplyTo(replies.address());
         }
-        List<AmqpQueue> queues = exchanges.route(method.exchange(), new RoutedMessage(keys, read.headers()));
-        // Each queue has its own copy of exchange and routing key.
-        int names = method.exchange().length() + method.routingKey().length();
-        long bytes = assembly.expectedBytes() + MESSAGE_BYTES + (long) (QUEUE_BYTES + names) * queues.size();
-        if (!queues.isEmpty() && read.headers().containsKey(RoutingKeys.BCC)) { // consumers do not learn of these keys
-            properties = Properties.edited(properties, Map.of(), Set.of(RoutingKeys.BCC), true);
-        }
-        return new Route(method, properties, read.withoutHeaders(), queues, bytes);
+        return new Route(method, envelope, envelope.bytes() + assembly.bodyBytes());
     }
 
-    private Properties check(Properties read) {
-        String expiration = read.expiration();
-        if (expiration != null && !expiration.matches("[0-9]{1,18}")) {
-            throw AmqpException.preconditionFailed("invalid expiration '" + expiration + "'");
+    private void checkQueues(List<String> queues) {
+        if (connection.caller().access() != null) {
+            Rights.check(connection.caller(), Rights.ofRoutes(queues));
         }
-        String claimed = read.userId();
-        if (claimed != null && !claimed.equals(connection.user())) {
-            throw AmqpException.preconditionFailed(
-                    "user_id property set to '" + claimed + "' but authenticated user was '" + connection.user() + "'");
-        }
-        return read;
     }
 
     private void publish(Route route) {
@@ -266,7 +252,7 @@ final class Publishes {
 
     /** Moves the complete message to the heap. */
     private Routed take(Route route, @Nullable Grant grant) {
-        byte[] body = route.queues().isEmpty() && !route.isReturned() ? new byte[0] : assembly.takeBody();
+        byte[] body = !route.envelope().isRouted() && !route.isReturned() ? new byte[0] : assembly.takeBody();
         drop();
         return new Routed(route, body, grant);
     }
@@ -277,7 +263,13 @@ final class Publishes {
     }
 
     private void send(Routed message) {
-        send(message, confirms == null ? this::storedWithoutConfirm : confirms.next());
+        Consumer<@Nullable Fault> stored = confirms == null ? this::storedWithoutConfirm : confirms.next();
+        if (message.route().envelope().targets().isEmpty()) { // the confirm of a direct reply waits for no other broker
+            send(message, fault -> {});
+            stored.accept(null);
+        } else {
+            send(message, stored);
+        }
     }
 
     /**
@@ -287,7 +279,7 @@ final class Publishes {
      */
     private void send(Routed message, Consumer<@Nullable Fault> stored) {
         Route route = message.route();
-        if (route.queues().isEmpty()) {
+        if (!route.envelope().isRouted()) {
             if (route.isReturned()) {
                 returned(message);
             }
@@ -300,13 +292,8 @@ final class Publishes {
         Grant grant = message.grant(); // the callback must not retain the body
         services.publisher()
                 .publish(
-                        route.queues(),
-                        new Message(
-                                route.method().exchange(),
-                                route.method().routingKey(),
-                                route.properties(),
-                                message.body()),
-                        route.read(),
+                        route.envelope(),
+                        message.body(),
                         fault -> connection.loop().execute(() -> {
                             inFlight--;
                             if (grant != null) {
@@ -360,7 +347,7 @@ final class Publishes {
         AmqpFrameWriter frames = AmqpFrameWriter.content(
                 channel,
                 ServerMethod.returned(ReplyCode.NO_ROUTE, method.exchange(), method.routingKey()),
-                message.route().properties(),
+                message.route().envelope().message(message.body()).properties(),
                 message.body(),
                 connection.handshake().frame());
         Grant grant = message.grant();

@@ -82,6 +82,10 @@ public final class ContentAssembly {
         return body == null ? 0 : (long) properties.length + body.length();
     }
 
+    public int bodyBytes() {
+        return body == null ? 0 : body.length();
+    }
+
     public long arrivedBytes() {
         return body == null ? 0 : (long) properties.length + body.arrived();
     }

@@ -1,5 +1,6 @@
 package io.millrace.amqp.state;
 
+import io.millrace.fields.Fields;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -13,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * for each queue and reason, the newest first.
  */
 public final class Deaths {
-    private static final String ALL = "x-death";
+    public static final String HEADER = "x-death";
+
     private static final String QUEUE = "queue";
     private static final String REASON = "reason";
     private static final String COUNT = "count";
@@ -63,7 +65,7 @@ public final class Deaths {
             }
         }
         others.add(0, entry);
-        changed.put(ALL, others);
+        changed.put(HEADER, others);
         changed.put("x-last-death-reason", death.reason().text());
         changed.put("x-last-death-queue", death.queue());
         changed.put("x-last-death-exchange", death.exchange());
@@ -87,12 +89,10 @@ public final class Deaths {
     /** Returns the entries that RabbitMQ or this broker wrote. A client may send anything in this header. */
     private static List<Map<String, @Nullable Object>> entries(Map<String, @Nullable Object> headers) {
         List<Map<String, @Nullable Object>> entries = new ArrayList<>();
-        if (headers.get(ALL) instanceof List<?> all) {
+        if (headers.get(HEADER) instanceof List<?> all) {
             for (Object each : all) {
                 if (each instanceof Map<?, ?> entry) {
-                    Map<String, @Nullable Object> named = new LinkedHashMap<>();
-                    entry.forEach((name, value) -> named.put(String.valueOf(name), value));
-                    entries.add(named);
+                    entries.add(Fields.named(entry));
                 }
             }
         }

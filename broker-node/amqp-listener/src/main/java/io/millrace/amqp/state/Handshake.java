@@ -27,6 +27,7 @@ public final class Handshake {
             "publisher_confirms",
             "exchange_exchange_bindings",
             "basic.nack",
+            "direct_reply_to",
             "consumer_cancel_notify",
             "connection.blocked",
             "authentication_failure_close",

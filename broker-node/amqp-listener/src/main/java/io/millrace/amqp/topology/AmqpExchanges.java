@@ -7,19 +7,22 @@ import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.route.Binding;
 import io.millrace.amqp.route.Binding.Destination;
+import io.millrace.amqp.route.Delay;
+import io.millrace.amqp.route.ExchangeKind;
 import io.millrace.amqp.route.ExchangeMatcher;
 import io.millrace.amqp.route.RouteTable;
 import io.millrace.amqp.route.RoutedMessage;
 import io.millrace.amqp.route.RoutingMemory;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
+import io.millrace.amqp.wire.Names;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.BindingEntry.Kind;
-import io.millrace.broker.metadata.exchange.BindingEntry.Target;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.FaultException;
 import io.millrace.fields.Fields;
@@ -28,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -51,12 +55,23 @@ public final class AmqpExchanges {
 
     private record One(ExchangeEntry source, ExchangeMatcher exchange) {}
 
+    /** A queue that gets a message, and how long the message waits there before it is ready. */
+    public record Target(AmqpQueue queue, long delayMillis) {
+        public boolean isDelayed() {
+            return delayMillis > 0;
+        }
+    }
+
     /** @param calls runs calls that block */
     AmqpExchanges(Namespace namespace, Core core, AmqpQueues queues, Executor calls) {
         this.namespace = namespace;
         this.core = core;
         this.queues = queues;
         this.calls = calls;
+    }
+
+    public Namespace namespace() {
+        return namespace;
     }
 
     private ExchangeSet stored() {
@@ -101,15 +116,16 @@ public final class AmqpExchanges {
                         one.key(),
                         Fields.ofSorted(one.arguments().toByteArray())))
                 .toList();
-        return new ExchangeMatcher(
-                Objects.requireNonNull(ExchangeMatcher.Type.of(entry.type()), entry.type()),
-                entry.internal(),
-                alternate(entry),
-                bindings);
+        return new ExchangeMatcher(ExchangeKind.of(entry), entry.internal(), alternate(entry), bindings);
     }
 
     private static @Nullable String alternate(ExchangeEntry entry) {
         return Fields.ofSorted(entry.arguments().toByteArray()).get(ALTERNATE) instanceof String name ? name : null;
+    }
+
+    /** Returns a client's name for an exchange without line breaks, unless an earlier release has stored it with them. */
+    public String resolve(String name) {
+        return stored().get(name) != null ? name : Names.withoutLineBreaks(name);
     }
 
     /** Returns whether an exchange exists. The default exchange does. */
@@ -136,15 +152,19 @@ public final class AmqpExchanges {
     }
 
     /** Returns the queues that a message belongs to, each one once. */
-    public List<AmqpQueue> route(String exchange, RoutedMessage message) {
+    public List<Target> route(String exchange, RoutedMessage message) {
         if (exchange.isEmpty() && message.keys().size() == 1) {
             AmqpQueue queue = queues.find(namespace.qualify(message.keys().get(0)));
-            return queue == null ? List.of() : List.of(queue);
+            return queue == null ? List.of() : List.of(new Target(queue, 0));
         }
-        return table().route(exchange, message).stream()
+        RouteTable table = table();
+        long delay = Math.min(Delay.MAX_MILLIS, Delay.millis(message.headers()));
+        Set<String> undelayed = delay == 0 ? Set.of() : table.routeUndelayed(exchange, message);
+        return table.route(exchange, message).stream()
                 .map(namespace::qualify)
                 .map(queues::find)
                 .filter(Objects::nonNull)
+                .map(queue -> new Target(queue, undelayed.contains(queue.name()) ? 0 : delay))
                 .toList();
     }
 
@@ -164,9 +184,7 @@ public final class AmqpExchanges {
             }
             return CompletableFuture.completedFuture(true);
         }
-        if (ExchangeMatcher.Type.of(wanted.type()) == null) {
-            throw new AmqpException(ReplyCode.COMMAND_INVALID, "unknown exchange type '" + wanted.type() + "'");
-        }
+        ExchangeKind kind = ExchangeKind.of(wanted.type(), wanted.arguments());
         checkNotDefault(name);
         ExchangeEntry entry = new ExchangeEntry(
                 name,
@@ -188,6 +206,9 @@ public final class AmqpExchanges {
         }
         beforeCreation.run();
         return change(name, () -> {
+            if (kind.needsThirdFormats()) {
+                Formats.require(Formats.THIRD, core.partitions().image(), "The exchange type " + wanted.type());
+            }
             RoutingMemory.check(allStored(), RoutingMemory.of(entry));
             try {
                 core.metadata().namespaces().put(namespace, entry);
@@ -252,16 +273,14 @@ public final class AmqpExchanges {
         if (!method.isQueue() && !exists(method.destination())) {
             throw missing(method.destination());
         }
-        String problem =
-                Objects.requireNonNull(ExchangeMatcher.Type.of(source.type())).problem(method.arguments());
-        if (problem != null) {
-            throw AmqpException.preconditionFailed(problem);
-        }
+        ExchangeKind.of(source).checkBinding(method.routingKey(), method.arguments());
     }
 
     /** Adds or removes a binding that was checked. */
     public CompletableFuture<?> bind(ClientMethod.Bind method) {
-        Target target = method.isQueue() ? Target.queue(method.destination()) : Target.exchange(method.destination());
+        BindingEntry.Target target = method.isQueue()
+                ? BindingEntry.Target.queue(method.destination())
+                : BindingEntry.Target.exchange(method.destination());
         BindingEntry binding =
                 new BindingEntry(target, method.routingKey(), ByteString.copyFrom(Fields.sorted(method.arguments())));
         ExchangeEntry source = stored().get(method.source());

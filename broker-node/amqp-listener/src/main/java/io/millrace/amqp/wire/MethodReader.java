@@ -65,12 +65,13 @@ final class MethodReader {
 
     private static ClientMethod bind(int id, ByteBuf in) {
         Fields.shortInt(in); // reserved
-        String destination = Fields.shortString(in);
+        boolean isQueue = id == MethodId.QUEUE_BIND || id == MethodId.QUEUE_UNBIND;
+        String destination = isQueue ? queueName(in) : Fields.shortString(in);
         String source = Fields.shortString(in);
         String routingKey = Fields.shortString(in);
         boolean noWait = id != MethodId.QUEUE_UNBIND && has(Fields.octet(in), 0);
         return new ClientMethod.Bind(
-                id == MethodId.QUEUE_BIND || id == MethodId.QUEUE_UNBIND,
+                isQueue,
                 id == MethodId.QUEUE_BIND || id == MethodId.EXCHANGE_BIND,
                 destination,
                 source,
@@ -81,7 +82,7 @@ final class MethodReader {
 
     private static ClientMethod queue(int id, ByteBuf in) {
         Fields.shortInt(in); // reserved
-        String queue = Fields.shortString(in);
+        String queue = queueName(in);
         int flags = Fields.octet(in);
         return switch (id) {
             case MethodId.QUEUE_PURGE -> new ClientMethod.QueuePurge(queue, has(flags, 0));
@@ -107,7 +108,7 @@ final class MethodReader {
             return new ClientMethod.Cancel(Fields.shortString(in), has(Fields.octet(in), 0));
         }
         Fields.shortInt(in); // reserved
-        String queue = Fields.shortString(in);
+        String queue = queueName(in);
         if (id == MethodId.GET) {
             return new ClientMethod.Get(queue, has(Fields.octet(in), 0));
         }
@@ -143,5 +144,9 @@ final class MethodReader {
 
     private static boolean has(int flags, int bit) {
         return (flags >> bit & 1) != 0;
+    }
+
+    private static String queueName(ByteBuf in) {
+        return Names.withoutLineBreaks(Fields.shortString(in));
     }
 }

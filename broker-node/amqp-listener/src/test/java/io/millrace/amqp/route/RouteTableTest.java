@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.amqp.route.Binding.Destination;
+import io.millrace.amqp.wire.Properties;
 import io.millrace.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,8 +32,17 @@ final class RouteTableTest {
         return new Binding(new Destination(false, exchange), key, Map.of());
     }
 
+    private static ExchangeMatcher matcher(
+            ExchangeMatcher.Type type, boolean isInternal, @Nullable String alternate, List<Binding> bindings) {
+        return new ExchangeMatcher(ExchangeKind.of(type.text(), Map.of()), isInternal, alternate, bindings);
+    }
+
+    private static RoutedMessage message(List<String> keys, Map<String, @Nullable Object> headers) {
+        return new RoutedMessage(keys, headers, Properties.ofHeaders(headers));
+    }
+
     private static RoutedMessage key(String... keys) {
-        return new RoutedMessage(List.of(keys), Map.of());
+        return message(List.of(keys), Map.of());
     }
 
     private static RouteTable topic(String... patterns) {
@@ -40,7 +50,7 @@ final class RouteTableTest {
         for (String pattern : patterns) {
             bindings.add(queue(pattern, pattern));
         }
-        return new RouteTable(Map.of("x", new ExchangeMatcher(ExchangeMatcher.Type.TOPIC, false, null, bindings)));
+        return new RouteTable(Map.of("x", matcher(ExchangeMatcher.Type.TOPIC, false, null, bindings)));
     }
 
     @Test
@@ -64,7 +74,7 @@ final class RouteTableTest {
         RouteTable table = topic("#.".repeat(120) + "z");
         String key = "a.".repeat(120) + "z";
         assertThat(table.route("x", key(key, key))).hasSize(1);
-        assertThatThrownBy(() -> table.route("x", new RoutedMessage(Collections.nCopies(500, key), Map.of())))
+        assertThatThrownBy(() -> table.route("x", message(Collections.nCopies(500, key), Map.of())))
                 .hasMessageContaining("routing the message requires more than");
     }
 
@@ -89,15 +99,13 @@ final class RouteTableTest {
     }
 
     private static boolean matches(Map<String, @Nullable Object> wanted, Map<String, @Nullable Object> headers) {
-        return new HeadersCondition(wanted).matches(new Search(new RoutedMessage(List.of(""), headers)));
+        return new HeadersCondition(wanted).matches(new Search(message(List.of(""), headers)));
     }
 
     @Test
     void aMessageWithoutBindingTakesTheAlternateExchange() {
-        ExchangeMatcher first =
-                new ExchangeMatcher(ExchangeMatcher.Type.DIRECT, false, "others", List.of(queue("q", "a")));
-        ExchangeMatcher others =
-                new ExchangeMatcher(ExchangeMatcher.Type.FANOUT, true, "x", List.of(queue("rest", "")));
+        ExchangeMatcher first = matcher(ExchangeMatcher.Type.DIRECT, false, "others", List.of(queue("q", "a")));
+        ExchangeMatcher others = matcher(ExchangeMatcher.Type.FANOUT, true, "x", List.of(queue("rest", "")));
         RouteTable table = new RouteTable(Map.of("x", first, "others", others));
         assertThat(table.route("x", key("a"))).containsExactly("q");
         assertThat(table.route("x", key("b"))).containsExactly("rest");
@@ -122,7 +130,7 @@ final class RouteTableTest {
                                 : queue("q" + random.nextInt(5), words(random)));
             }
             bindings.put(name, some);
-            exchanges.put(name, new ExchangeMatcher(types.get(name), false, null, some));
+            exchanges.put(name, matcher(types.get(name), false, null, some));
         }
         RouteTable table = new RouteTable(exchanges);
         for (int i = 0; i < 50; i++) {

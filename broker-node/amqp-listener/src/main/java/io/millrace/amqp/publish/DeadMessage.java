@@ -1,0 +1,74 @@
+package io.millrace.amqp.publish;
+
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Message;
+import io.millrace.amqp.route.RoutedMessage;
+import io.millrace.amqp.state.Deaths;
+import io.millrace.amqp.state.Deaths.Death;
+import io.millrace.amqp.state.Deaths.Reason;
+import io.millrace.amqp.state.RoutingKeys;
+import io.millrace.amqp.topology.AmqpExchanges;
+import io.millrace.amqp.topology.AmqpExchanges.Target;
+import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.Properties;
+import io.millrace.fields.AmqpHeaders;
+import io.millrace.record.RecordHeader;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A message that a queue has given up or refused. */
+record DeadMessage(AmqpQueue queue, Message message, List<RecordHeader> recordHeaders, Reason reason, Instant time) {
+    private static final Logger LOG = LoggerFactory.getLogger(DeadMessage.class);
+
+    /** Routes the message through the queue's dead-letter exchange; null: it is to be dropped. */
+    @Nullable
+    Envelope route(AmqpExchanges exchanges) {
+        String exchange = queue.declared().deadLetterExchange();
+        if (exchange == null) {
+            return null;
+        }
+        try {
+            Properties before = Properties.read(message.properties());
+            List<String> own = RoutingKeys.of(message.routingKey(), before.headers());
+            String key = queue.declared().deadLetterKey();
+            Death death = new Death(queue.name(), reason, time, message.exchange(), own, before.expiration());
+            byte[] properties = Properties.edited(
+                    message.properties(),
+                    Deaths.after(isRepublished() ? Map.of() : before.headers(), death),
+                    key == null ? Set.of() : Set.of(RoutingKeys.CC),
+                    false);
+            List<String> keys = key == null ? own : List.of(key);
+            Properties read = Properties.read(properties);
+            return Envelope.of(
+                    exchanges,
+                    new Envelope.Head(exchange, keys.get(0), properties, read, List.of()),
+                    targets(exchanges, exchange, new RoutedMessage(keys, read.headers(), properties)),
+                    Set.of());
+        } catch (AmqpException e) {
+            LOG.warn("Dropped a dead-lettered message of queue {} because its properties are corrupt", queue.name(), e);
+            return null;
+        }
+    }
+
+    /** A history that a publisher has sent is not continued: it could make a first death look like a cycle. */
+    private boolean isRepublished() {
+        return recordHeaders.stream().anyMatch(header -> header.key().equals(AmqpHeaders.REPUBLISHED));
+    }
+
+    private List<Target> targets(AmqpExchanges exchanges, String exchange, RoutedMessage letter) {
+        try {
+            return exchanges.route(exchange, letter).stream()
+                    .filter(target -> reason == Reason.REJECTED
+                            || !Deaths.isCycle(letter.headers(), target.queue().name()))
+                    .toList();
+        } catch (AmqpException e) {
+            LOG.debug("Cannot route a dead-lettered message of queue {}", queue.name(), e);
+            return List.of();
+        }
+    }
+}
