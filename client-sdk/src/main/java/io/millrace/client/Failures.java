@@ -69,6 +69,8 @@ final class Failures {
                     UNAUTHENTICATED,
                     GROUP_HAS_MEMBERS,
                     UNKNOWN_QUEUE,
+                    UNKNOWN_EXCHANGE,
+                    UNKNOWN_CONNECTION,
                     QUEUE_ALREADY_EXISTS,
                     INVALID_QUEUE_NAME,
                     LEASE_EXPIRED,

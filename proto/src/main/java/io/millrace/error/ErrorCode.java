@@ -95,7 +95,9 @@ public enum ErrorCode {
             "The lease has expired, so the request had no effect. The message is already settled,"
                     + " requeued or leased to another worker."),
     QUEUE_NOT_EMPTY(85, Retry.NEVER, "The queue contains dead-lettered messages. Use force to delete it anyway."),
-    QUEUE_IN_EXCLUSIVE_USE(86, Retry.NEVER, "An exclusive consumer cannot share its queue with other consumers.");
+    QUEUE_IN_EXCLUSIVE_USE(86, Retry.NEVER, "An exclusive consumer cannot share its queue with other consumers."),
+    UNKNOWN_EXCHANGE(87, Retry.NEVER, "The exchange does not exist."),
+    UNKNOWN_CONNECTION(88, Retry.NEVER, "The client connection does not exist, or the user may not see it.");
 
     /** Where to retry a failed request. */
     public enum Retry {

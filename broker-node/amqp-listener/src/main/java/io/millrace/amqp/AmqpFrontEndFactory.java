@@ -70,9 +70,10 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 core.clientLogins(),
                 core.namespaces(),
                 around.nanos(),
+                InstantSource.system(),
                 config.amqp().product(),
                 config.amqp().heartbeat(),
-                config.amqp().ackWindow(),
+                config.amqp().consumerTimeout(),
                 limits.maxBatchBytes() - PROPERTIES_BYTES);
         AmqpServer server =
                 new AmqpServer(loops, services, around.connectionLimits().apply("AMQP"));

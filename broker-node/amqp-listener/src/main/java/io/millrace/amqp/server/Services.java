@@ -8,13 +8,14 @@ import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.tls.BrokerTls;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
 /**
  * What all connections share.
  *
  * @param heartbeat the interval that the broker proposes
- * @param ackWindow the number of pending acks of a consumer that do not count towards its prefetch
+ * @param consumerTimeout for the ack of a delivery; zero: unlimited
  * @param maxBodyBytes the maximum size of a message's body
  */
 public record Services(
@@ -26,7 +27,9 @@ public record Services(
         ClientLogins logins,
         NamespaceAdmin namespaces,
         LongSupplier nanos,
+        InstantSource clock,
         String product,
         Duration heartbeat,
-        int ackWindow,
+        Duration consumerTimeout,
+
         int maxBodyBytes) {}

@@ -8,6 +8,7 @@ import io.millrace.broker.group.GroupCore;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.UnreadyClients;
+import io.millrace.broker.manage.Management;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -36,6 +37,7 @@ public record Core(
         Admission admission,
         Verification verification,
         Erasures erasures,
+        Management management,
         Logins logins,
         ClientLogins clientLogins,
         UnreadyClients unready) {}

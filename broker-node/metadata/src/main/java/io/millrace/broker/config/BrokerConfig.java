@@ -181,20 +181,26 @@ public record BrokerConfig(
      * The listener for RabbitMQ's clients.
      *
      * @param port by default on the address of the gRPC port if clients must log in, otherwise on loopback
+     * @param consumerTimeout zero: unlimited
      */
     public record Amqp(
             ProtocolPort port,
+            ProtocolPort managementPort,
             String product,
             Duration heartbeat,
             int ackWindow,
+            Duration consumerTimeout,
             Duration keepDoneTime,
             long keepDoneBytes) {
         public static final int USUAL_PORT = 5672;
+        public static final int USUAL_MANAGEMENT_PORT = 15_672;
 
         public Amqp {
             Settings.AMQP_PORT.check(port.number());
+            Settings.AMQP_MANAGEMENT_PORT.check(managementPort.number());
             Settings.AMQP_HEARTBEAT.check(heartbeat);
             Settings.AMQP_ACK_WINDOW.check(ackWindow);
+            Settings.AMQP_CONSUMER_TIMEOUT.check(consumerTimeout);
             Settings.AMQP_KEEP_DONE_TIME.check(keepDoneTime);
             Settings.AMQP_KEEP_DONE_BYTES.check(keepDoneBytes);
         }

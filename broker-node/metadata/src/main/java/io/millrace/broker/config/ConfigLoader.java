@@ -256,11 +256,19 @@ public final class ConfigLoader {
     }
 
     private BrokerConfig.Amqp amqp() {
+        ProtocolPort port = protocolPort(Settings.AMQP_PORT, Settings.AMQP_HOST, BrokerConfig.Amqp.USUAL_PORT, true);
+        ProtocolPort management = protocolPort(
+                Settings.AMQP_MANAGEMENT_PORT,
+                Settings.AMQP_HOST,
+                BrokerConfig.Amqp.USUAL_MANAGEMENT_PORT,
+                port.number() > 0);
         return new BrokerConfig.Amqp(
-                protocolPort(Settings.AMQP_PORT, Settings.AMQP_HOST, BrokerConfig.Amqp.USUAL_PORT, true),
+                port,
+                management.isRequired() ? management : new ProtocolPort(port.host(), management.number(), false),
                 value(Settings.AMQP_PRODUCT),
                 value(Settings.AMQP_HEARTBEAT),
                 value(Settings.AMQP_ACK_WINDOW),
+                value(Settings.AMQP_CONSUMER_TIMEOUT),
                 value(Settings.AMQP_KEEP_DONE_TIME),
                 value(Settings.AMQP_KEEP_DONE_BYTES));
     }

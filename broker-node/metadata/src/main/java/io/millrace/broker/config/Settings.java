@@ -174,7 +174,7 @@ public final class Settings {
             1,
             1_000_000,
             "10000",
-            "Maximum number of connections on each client port (gRPC, HTTP, Kafka and AMQP). Additional"
+            "Maximum number of connections on each client port (gRPC, HTTP, Kafka, AMQP and management). Additional"
                     + " connections are closed immediately. The open file limit may reduce this number; the broker"
                     + " logs the effective limit at startup.");
     public static final Setting<Integer> CONNECTIONS_PER_ADDRESS = Setting.number(
@@ -409,6 +409,12 @@ public final class Settings {
             65_535,
             AUTO,
             "Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured broker listens on port 5672 of the loopback address, unless that port is in use or listen.port is 0. A secured broker needs an explicit port.");
+    public static final Setting<Integer> AMQP_MANAGEMENT_PORT = Setting.number(
+            "amqp.management-port",
+            -1,
+            65_535,
+            AUTO,
+            "Port of the RabbitMQ management HTTP API, on the same address as the AMQP port. 0 picks a free port, and -1 disables the API. With auto, an unsecured broker with an AMQP port listens on port 15672, unless that port is in use or listen.port is 0. A secured broker needs an explicit port.");
     public static final Setting<String> AMQP_HOST = Setting.text(
             "amqp.host",
             "",
@@ -431,7 +437,13 @@ public final class Settings {
             0,
             10_000,
             "1",
-            "Maximum number of acks per AMQP consumer that the broker replicates in the background while it continues to deliver. A larger value speeds up consumers with a small prefetch count. After a broker crash, up to this many messages may be redelivered in addition to the prefetch count.");
+            "Deprecated; has no effect. To speed up a consumer, raise its prefetch count.");
+    public static final Setting<Duration> AMQP_CONSUMER_TIMEOUT = Setting.duration(
+            "amqp.consumer-timeout",
+            Duration.ZERO,
+            Duration.ofDays(365),
+            "0s",
+            "How long an AMQP client may keep a message without acknowledging it. After this time the broker closes the channel and requeues its messages. 0s means no limit.");
     public static final Setting<Duration> AMQP_KEEP_DONE_TIME = Setting.duration(
             "amqp.keep-done-time",
             Duration.ofSeconds(1),
@@ -509,10 +521,12 @@ public final class Settings {
             KAFKA_GROUP_MAX_MEMBERS,
             KAFKA_GROUP_INITIAL_DELAY,
             AMQP_PORT,
+            AMQP_MANAGEMENT_PORT,
             AMQP_HOST,
             AMQP_PRODUCT,
             AMQP_HEARTBEAT,
             AMQP_ACK_WINDOW,
+            AMQP_CONSUMER_TIMEOUT,
             AMQP_KEEP_DONE_TIME,
             AMQP_KEEP_DONE_BYTES,
             SECURITY,

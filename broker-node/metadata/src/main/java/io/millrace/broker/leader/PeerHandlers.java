@@ -1,6 +1,8 @@
 package io.millrace.broker.leader;
 
 import io.grpc.MethodDescriptor;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -27,7 +29,11 @@ public final class PeerHandlers {
         @SuppressWarnings("unchecked") // register() accepts only a handler with the types of its method
         Handler<Q, A> handler = (Handler<Q, A>) handlers.get(method.getFullMethodName());
         if (handler == null) {
-            throw new IllegalStateException(method.getFullMethodName() + " has no handler");
+            throw Faults.failed(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "",
+                    "The broker does not serve " + method.getBareMethodName()
+                            + ": the feature is disabled or has not started yet.");
         }
         return handler.handle(request, deadlineNanos);
     }

@@ -18,6 +18,16 @@ public record Namespace(String name) implements Comparable<Namespace> {
         return field.isEmpty() ? DEFAULT : new Namespace(field);
     }
 
+    /** Returns the namespace of a virtual host. {@code /} is the default one; {@code /acme} and {@code acme} are the same. */
+    public static Namespace ofVhost(String vhost) {
+        return vhost.equals("/") ? DEFAULT : new Namespace(vhost.startsWith("/") ? vhost.substring(1) : vhost);
+    }
+
+    /** Returns the name as a virtual host. */
+    public String vhost() {
+        return isDefault() ? "/" : name;
+    }
+
     /** Returns the value for a stored field. */
     public String stored() {
         return isDefault() ? "" : name;

@@ -57,9 +57,11 @@ final class ConfigLoaderTest {
                                 new BrokerConfig.KafkaOutside(-1, "", 0)),
                         new BrokerConfig.Amqp(
                                 ProtocolPort.usual(5672),
+                                ProtocolPort.usual(15_672),
                                 "RabbitMQ",
                                 Duration.ofMinutes(1),
                                 1,
+                                Duration.ZERO,
                                 Duration.ofDays(1),
                                 64L << 20),
                         new BrokerConfig.Tls(Security.AUTO, null, "tls/broker.pem", "tls/broker.key", "tls/ca.pem", ""),

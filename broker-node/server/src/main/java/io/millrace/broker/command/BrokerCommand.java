@@ -58,8 +58,15 @@ import picocli.CommandLine.Spec;
             "  143  clean shutdown after SIGTERM"
         })
 public final class BrokerCommand implements Callable<Integer> {
-    private static final Map<String, String> READY_FILE_FIELDS =
-            Map.of("kafka", "kafkaPort", "kafka-outside", "kafkaOutsidePort", "amqp", "amqpPort");
+    private static final Map<String, String> READY_FILE_FIELDS = Map.of(
+            "kafka",
+            "kafkaPort",
+            "kafka-outside",
+            "kafkaOutsidePort",
+            "amqp",
+            "amqpPort",
+            "management",
+            "managementPort");
 
     @Option(names = "--config", paramLabel = "FILE", description = "YAML configuration file.")
     private @Nullable Path configFile;
@@ -93,6 +100,14 @@ public final class BrokerCommand implements Callable<Integer> {
                     "Port for RabbitMQ clients; 0 picks a free port, -1 disables it. By default, an unsecured broker"
                             + " uses 5672 on the loopback address if it is free (setting amqp.port).")
     private @Nullable Integer amqpPort;
+
+    @Option(
+            names = "--management-port",
+            paramLabel = "PORT",
+            description =
+                    "Port of the RabbitMQ management HTTP API; 0 picks a free port, -1 disables it. By default, an"
+                            + " unsecured broker uses 15672 if it is free (setting amqp.management-port).")
+    private @Nullable Integer managementPort;
 
     @Option(
             names = "--security",
@@ -171,6 +186,9 @@ public final class BrokerCommand implements Callable<Integer> {
         }
         if (amqpPort != null) {
             loader.set(Settings.AMQP_PORT.key(), amqpPort.toString());
+        }
+        if (managementPort != null) {
+            loader.set(Settings.AMQP_MANAGEMENT_PORT.key(), managementPort.toString());
         }
         if (security != null) {
             loader.set(Settings.SECURITY.key(), security);

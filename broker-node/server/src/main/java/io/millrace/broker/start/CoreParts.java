@@ -15,6 +15,9 @@ import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.lifecycle.Changes;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.login.PasswordChecks;
+import io.millrace.broker.manage.BrokerSurvey;
+import io.millrace.broker.manage.Clients;
+import io.millrace.broker.manage.Management;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
@@ -69,6 +72,7 @@ public record CoreParts(
     private static final int GROUP_THREADS = 16;
     private static final int TOPIC_THREADS = 16;
     private static final int DECLARE_THREADS = 4;
+    private static final int MANAGEMENT_THREADS = 8;
 
     public static CoreParts build(Host host, ClusterRole role) {
         BrokerConfig config = host.config();
@@ -151,11 +155,12 @@ public record CoreParts(
         ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
         new OwnErasures(shards, nanos).register(role.leaders());
         Authentication authentication = Authentication.build(host, shared, passwords, timers);
+        NamespaceAdmin namespaces = new NamespaceAdmin(shared, partitions);
         Core core = new Core(
                 shared,
                 partitions,
                 localShards,
-                new NamespaceAdmin(shared, partitions),
+                namespaces,
                 topics,
                 new ProducerIds(shared),
                 appends,
@@ -173,6 +178,10 @@ public record CoreParts(
                 new Verification(
                         view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
                 new Erasures(view::image, toShards, environment.time(), nanos),
+                new Management(
+                        new Clients(new BrokerSurvey(view::image, role.leaders(), nanos)),
+                        namespaces,
+                        parts.pool("management", MANAGEMENT_THREADS)),
                 authentication.logins(),
                 authentication.clientLogins(),
                 authentication.unready());

@@ -129,7 +129,13 @@ public final class Errors {
                     INVALID_QUEUE_NAME -> Status.INVALID_ARGUMENT;
             case NOT_AUTHORIZED -> Status.PERMISSION_DENIED;
             case UNAUTHENTICATED -> Status.UNAUTHENTICATED;
-            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_QUEUE, UNKNOWN_NAMESPACE -> Status.NOT_FOUND;
+            case UNKNOWN_TOPIC,
+                    UNKNOWN_PARTITION,
+                    UNKNOWN_GROUP,
+                    UNKNOWN_QUEUE,
+                    UNKNOWN_EXCHANGE,
+                    UNKNOWN_CONNECTION,
+                    UNKNOWN_NAMESPACE -> Status.NOT_FOUND;
             case TOPIC_ALREADY_EXISTS, QUEUE_ALREADY_EXISTS, NAMESPACE_ALREADY_EXISTS -> Status.ALREADY_EXISTS;
             case OFFSET_OUT_OF_RANGE -> Status.OUT_OF_RANGE;
             case UNSUPPORTED_VERSION,

@@ -53,6 +53,15 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
                 .run(() -> put(namespace));
     }
 
+    /** Creates a namespace, unless the caller can already use it. Returns whether it is new. */
+    public boolean createIfMissing(Caller caller, Namespace namespace) {
+        if (exists(namespace) && caller.in(namespace).mayEnter()) {
+            return false;
+        }
+        create(caller, namespace);
+        return true;
+    }
+
     private void put(Namespace namespace) {
         if (metadata.image().namespaces().contains(namespace)) {
             throw Faults.failed(

@@ -1,0 +1,46 @@
+package io.millrace.broker.manage;
+
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Parallel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Asks all brokers of the cluster concurrently. Thread safe. */
+public record BrokerSurvey(Supplier<ClusterImage> image, LeaderClient leaders, LongSupplier nanos) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** @param missing the brokers that failed, or did not respond in time */
+    record Answers<T>(List<T> values, List<Integer> missing) {}
+
+    /** Returns the deadline of a call that starts now. */
+    long deadlineNanos() {
+        return nanos.getAsLong() + TIMEOUT.toNanos();
+    }
+
+    /** Blocks until the question to each broker, including this one, has ended. */
+    <T> Answers<T> ask(Function<Integer, List<T>> question) {
+        List<Integer> brokers = image.get().brokers().values().stream()
+                .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
+                .map(BrokerEntry::id)
+                .sorted()
+                .toList();
+        List<ItemResult<List<T>>> results = Parallel.each(brokers, question);
+        List<T> values = new ArrayList<>();
+        List<Integer> missing = new ArrayList<>();
+        for (int i = 0; i < brokers.size(); i++) {
+            if (results.get(i).fault() == null) {
+                values.addAll(results.get(i).get());
+            } else {
+                missing.add(brokers.get(i));
+            }
+        }
+        return new Answers<>(values, missing);
+    }
+}

@@ -1,0 +1,150 @@
+package io.millrace.broker.manage;
+
+import com.google.common.base.Ascii;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.internal.v1.CloseConnectionRequest;
+import io.millrace.internal.v1.CloseConnectionResponse;
+import io.millrace.internal.v1.ConnectionsRequest;
+import io.millrace.internal.v1.ConnectionsResponse;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.management.ClientConnection;
+import io.millrace.management.ConnectionListing;
+import io.millrace.management.wire.ConnectionWire;
+import io.millrace.v1.ConnectionInfo;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Lists and closes the client connections of all brokers. Users see and close their own connections. Seeing those of
+ * others requires MONITOR on the cluster, and only administrators close them. Thread safe.
+ */
+public final class Clients {
+    private static final int PAGE_BYTES = 2 << 20;
+    private static final int MAX_REASON_LENGTH = 200;
+
+    private final BrokerSurvey brokers;
+    private final List<Source> sources = new CopyOnWriteArrayList<>();
+
+    /** The connections of one of this broker's listeners. No method blocks. */
+    public interface Source {
+        CompletableFuture<List<ClientConnection>> connections();
+
+        /** Starts to close a connection. Ignores an unknown id. */
+        void disconnect(String id, String reason);
+    }
+
+    public Clients(BrokerSurvey brokers) {
+        this.brokers = brokers;
+        brokers.leaders().handlers().register(PeerServiceGrpc.getConnectionsMethod(), this::localPage);
+        brokers.leaders().handlers().register(PeerServiceGrpc.getCloseConnectionMethod(), (request, deadline) -> {
+            sources.forEach(source -> source.disconnect(request.getId(), request.getReason()));
+            return CloseConnectionResponse.getDefaultInstance();
+        });
+    }
+
+    public void add(Source source) {
+        sources.add(source);
+    }
+
+    /** Returns the connections that the caller may see, in all namespaces, by broker and id. */
+    public ConnectionListing list(Caller caller) {
+        boolean seesAll = caller.may(Operation.MONITOR, Resource.CLUSTER);
+        BrokerSurvey.Answers<ClientConnection> all = brokers.ask(this::connectionsOf);
+        return new ConnectionListing(
+                all.values().stream()
+                        .filter(connection -> seesAll || isOwn(caller, connection))
+                        .toList(),
+                all.missing());
+    }
+
+    /**
+     * Returns the connection with an id or a name.
+     *
+     * @throws io.millrace.error.FaultException UNKNOWN_CONNECTION; SHARD_UNAVAILABLE if a missing broker may have it
+     */
+    public ClientConnection find(Caller caller, String idOrName) {
+        ConnectionListing listing = list(caller);
+        List<ClientConnection> found = listing.connections().stream()
+                .filter(connection ->
+                        connection.id().equals(idOrName) || connection.name().equals(idOrName))
+                .toList();
+        if (found.size() == 1) {
+            return found.get(0);
+        }
+        if (!found.isEmpty()) {
+            throw Faults.invalid("connection", "Several brokers have a connection with this name. Use its id.");
+        }
+        throw listing.missingBrokers().isEmpty()
+                ? Faults.failed(
+                        ErrorCode.UNKNOWN_CONNECTION, "connection", "There is no connection with this id or name.")
+                : Faults.unavailable(
+                        "connection",
+                        "The connection was not found, but brokers " + listing.missingBrokers()
+                                + " did not respond. Try again.");
+    }
+
+    /** Starts to close a connection, and sends its client the reason. Fails as {@link #find} does. */
+    public void close(Caller caller, String idOrName, String reason) {
+        ClientConnection connection = find(caller, idOrName);
+        String line = Ascii.truncate(reason, MAX_REASON_LENGTH, "...").replaceAll("\\p{Cntrl}", " ");
+        CloseConnectionRequest request = CloseConnectionRequest.newBuilder()
+                .setId(connection.id())
+                .setReason(line.isBlank() ? "closed by an operator" : line)
+                .build();
+        caller.administer(
+                        Operation.DELETE,
+                        Resource.administered("connection/" + connection.id()),
+                        isOwn(caller, connection))
+                .with(connection.name())
+                .run(() -> brokers.leaders()
+                        .callBroker(
+                                connection.broker(),
+                                PeerServiceGrpc.getCloseConnectionMethod(),
+                                request,
+                                brokers.deadlineNanos()));
+    }
+
+    private static boolean isOwn(Caller caller, ClientConnection connection) {
+        return !caller.user().isEmpty() && caller.user().equals(connection.user());
+    }
+
+    private List<ClientConnection> connectionsOf(int broker) {
+        List<ClientConnection> all = new ArrayList<>();
+        long deadline = brokers.deadlineNanos();
+        ConnectionsResponse page;
+        do {
+            ConnectionsRequest request = ConnectionsRequest.newBuilder()
+                    .setAfterId(all.isEmpty() ? "" : all.get(all.size() - 1).id())
+                    .build();
+            page = brokers.leaders().callBroker(broker, PeerServiceGrpc.getConnectionsMethod(), request, deadline);
+            page.getConnectionsList().forEach(connection -> all.add(ConnectionWire.decode(connection)));
+        } while (page.getMore());
+        return all;
+    }
+
+    private ConnectionsResponse localPage(ConnectionsRequest request, long deadlineNanos) {
+        Iterator<ClientConnection> remaining = sources.stream()
+                .flatMap(source ->
+                        Waiting.await(source.connections(), "connection", deadlineNanos, brokers.nanos()).stream())
+                .filter(connection -> connection.id().compareTo(request.getAfterId()) > 0)
+                .sorted(Comparator.comparing(ClientConnection::id))
+                .iterator();
+        ConnectionsResponse.Builder page = ConnectionsResponse.newBuilder();
+        long bytes = 0;
+        while (bytes < PAGE_BYTES && remaining.hasNext()) {
+            ConnectionInfo next = ConnectionWire.encode(remaining.next());
+            page.addConnections(next);
+            bytes += next.getSerializedSize();
+        }
+        return page.setMore(remaining.hasNext()).build();
+    }
+}

@@ -1,0 +1,137 @@
+package io.millrace.broker.manage;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.google.protobuf.ByteString;
+import io.millrace.common.Faults;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts between JSON and values: maps, lists, strings, {@code Long}, {@code Double}, booleans and null. It also
+ * prints the other values of AMQP tables: a time as seconds, and bytes as text, or in Base64 if they are not UTF-8.
+ * Pure.
+ */
+public final class JsonValues {
+    /** Below the limit of AMQP tables, so that every parsed table can be stored and read again. */
+    private static final int MAX_DEPTH = 30;
+
+    /** Bounds the heap of a parsed document to about 30 MB. */
+    private static final int MAX_TOKENS = 600_000;
+
+    private static final JsonFactory FACTORY = JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(MAX_DEPTH)
+                    .maxTokenCount(MAX_TOKENS)
+                    .build())
+            .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+            .build();
+
+    private JsonValues() {}
+
+    /** Fails with INVALID_REQUEST unless the text is one JSON object. */
+    public static Map<String, @Nullable Object> parseObject(String json) {
+        return parseObject(json.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Does the same for a text in UTF-8 or UTF-16. */
+    public static Map<String, @Nullable Object> parseObject(byte[] json) {
+        try (JsonParser parser = FACTORY.copy().createParser(json)) { // a factory retains the names that it has read
+            if (parser.nextToken() == JsonToken.START_OBJECT) {
+                Map<String, @Nullable Object> object = object(parser);
+                if (parser.nextToken() == null) {
+                    return object;
+                }
+            }
+            throw Faults.invalid("", "Invalid JSON: expected exactly one object.");
+        } catch (JsonProcessingException e) {
+            String line =
+                    e.getLocation() == null ? "" : " in line " + e.getLocation().getLineNr();
+            throw Faults.invalid("", "Invalid JSON" + line + ": " + e.getOriginalMessage());
+        } catch (IOException e) {
+            throw Faults.invalid("", "Invalid JSON: " + e.getMessage());
+        }
+    }
+
+    private static Map<String, @Nullable Object> object(JsonParser parser) throws IOException {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
+        while (parser.nextToken() != JsonToken.END_OBJECT) {
+            String name = parser.currentName();
+            parser.nextToken();
+            object.put(name, value(parser));
+        }
+        return object;
+    }
+
+    private static List<@Nullable Object> array(JsonParser parser) throws IOException {
+        List<@Nullable Object> array = new ArrayList<>();
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+            array.add(value(parser));
+        }
+        return array;
+    }
+
+    private static @Nullable Object value(JsonParser parser) throws IOException {
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> object(parser);
+            case START_ARRAY -> array(parser);
+            case VALUE_STRING -> parser.getText();
+            case VALUE_NUMBER_INT -> parser.getLongValue();
+            case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
+            case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
+            default -> null;
+        };
+    }
+
+    /** Returns a value as JSON. The fields of objects are sorted by name, so equal values have the same text. */
+    public static String print(@Nullable Object value) {
+        ByteString.Output out = ByteString.newOutput();
+        print(value, out);
+        return out.toByteString().toStringUtf8();
+    }
+
+    /** Writes the same to a buffer. An {@link Iterable} is an array, and may create its elements on demand. */
+    public static void print(@Nullable Object value, OutputStream buffer) {
+        try (JsonGenerator json = FACTORY.createGenerator(buffer)) {
+            write(json, value);
+        } catch (IOException e) {
+            throw new UncheckedIOException("failed to write to an in-memory buffer", e);
+        }
+    }
+
+    private static void write(JsonGenerator json, @Nullable Object value) throws IOException {
+        if (value instanceof Map<?, ?> object) {
+            json.writeStartObject();
+            for (Map.Entry<?, ?> field : new TreeMap<>(object).entrySet()) {
+                json.writeFieldName(field.getKey().toString());
+                write(json, field.getValue());
+            }
+            json.writeEndObject();
+        } else if (value instanceof Iterable<?> array) {
+            json.writeStartArray();
+            for (Object element : array) {
+                write(json, element);
+            }
+            json.writeEndArray();
+        } else if (value instanceof Instant time) {
+            json.writeNumber(time.getEpochSecond());
+        } else if (value instanceof byte[] bytes && ByteString.copyFrom(bytes).isValidUtf8()) {
+            json.writeString(new String(bytes, StandardCharsets.UTF_8));
+        } else {
+            json.writeObject(value);
+        }
+    }
+}

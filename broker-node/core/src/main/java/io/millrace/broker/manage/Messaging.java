@@ -1,0 +1,62 @@
+package io.millrace.broker.manage;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.management.BindingDefinition;
+import io.millrace.management.ExchangeDefinition;
+import io.millrace.management.ExchangeMessage;
+import io.millrace.management.MessageRequest;
+import io.millrace.management.QueueDefinition;
+import io.millrace.management.QueueStatistics;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The exchanges, bindings and queues of the caller's namespace, with the rules and permissions of AMQP clients. Lists
+ * are sorted, and contain what the caller may describe. Arguments and properties are {@link JsonValues}. Thread safe.
+ *
+ * <p>Faults: NOT_AUTHORIZED, UNKNOWN_EXCHANGE, UNKNOWN_QUEUE, INVALID_REQUEST for an invalid value or a conflict with
+ * what exists, INVALID_CONFIG for a type or a feature that Millrace does not have.
+ */
+public interface Messaging {
+    /** Includes the built-in exchanges, and the default exchange, whose name is empty. */
+    List<ExchangeDefinition> exchanges(Caller caller);
+
+    ExchangeDefinition exchange(Caller caller, String name);
+
+    /** Returns false if an equivalent exchange existed. */
+    boolean declareExchange(Caller caller, ExchangeDefinition exchange);
+
+    void deleteExchange(Caller caller, String name, boolean ifUnused);
+
+    /** Omits the implicit bindings of the default exchange. */
+    List<BindingDefinition> bindings(Caller caller);
+
+    /** Returns false if the binding existed. */
+    boolean bind(Caller caller, BindingDefinition binding);
+
+    /** Returns false if there was no such binding. */
+    boolean unbind(Caller caller, BindingDefinition binding);
+
+    /** Includes the queues that other protocols have created. */
+    List<QueueDefinition> queues(Caller caller);
+
+    QueueDefinition queue(Caller caller, String name);
+
+    /** Returns the statistics of queues, by name. Omits those that do not exist or whose leader does not respond. */
+    Map<String, QueueStatistics> statistics(Caller caller, List<String> queues);
+
+    /** Returns false if an equivalent queue existed. */
+    boolean declareQueue(Caller caller, QueueDefinition queue);
+
+    /** Returns the number of messages that were ready. */
+    long deleteQueue(Caller caller, String name, boolean ifUnused, boolean ifEmpty);
+
+    /** Drops the ready messages, and returns their number. */
+    long purge(Caller caller, String queue);
+
+    /** Returns when all its queues have stored the message; false if it was routed to none. */
+    boolean publish(Caller caller, ExchangeMessage message);
+
+    /** Takes messages from the head of a queue, and settles them. Does not wait for new ones. */
+    List<MessageRequest.Result> get(Caller caller, MessageRequest request);
+}

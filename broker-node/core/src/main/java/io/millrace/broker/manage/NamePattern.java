@@ -1,0 +1,94 @@
+package io.millrace.broker.manage;
+
+import io.millrace.common.Faults;
+import io.millrace.error.FaultException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+
+/**
+ * A client's regular expression, whose matching takes a bounded number of steps. An empty lookahead is added at each
+ * point from which the matcher can backtrack. It reads the length of the name, so no path escapes the count. Immutable.
+ */
+public final class NamePattern {
+    private static final int MAX_LENGTH = 1_024;
+    private static final int MAX_STEPS = 200_000;
+
+    /** One element of the supported syntax. */
+    private static final Pattern ELEMENT = Pattern.compile(
+            "\\G(?:(?<branch>\\||(?:[?*+]|\\{\\d{1,3}(?:,\\d{0,3})?})[?+]?)"
+                    + "|\\\\[^QcpPN]|\\[\\^?+(?:\\\\[^Qc]|[^\\[\\]\\\\])++]|\\(\\?(?:[:=!]|<[=!]|i[:)])|\\((?!\\?)|[^\\\\\\[({])");
+
+    private final Pattern pattern;
+
+    /** Fails with INVALID_REQUEST if the expression is invalid or not supported. */
+    public NamePattern(String expression, boolean ignoresCase) {
+        if (expression.length() > MAX_LENGTH) {
+            throw invalid("is longer than " + MAX_LENGTH + " characters");
+        }
+        StringBuilder counted = new StringBuilder();
+        Matcher element = ELEMENT.matcher(expression);
+        for (int at = 0; at < expression.length(); at = element.end()) {
+            if (!element.find()) {
+                throw invalid("has invalid or unsupported syntax at index " + at);
+            }
+            counted.append(element.group()).append(element.group("branch") == null ? "" : "(?=)");
+        }
+        try {
+            this.pattern = Pattern.compile(counted.toString(), ignoresCase ? Pattern.CASE_INSENSITIVE : 0);
+        } catch (PatternSyntaxException e) {
+            throw invalid("is invalid: " + e.getDescription());
+        }
+    }
+
+    /** Whether a part of the name matches. Fails with INVALID_REQUEST if that takes too many steps. */
+    public boolean isFoundIn(String name) {
+        try {
+            return pattern.matcher(new CountedName(name))
+                    .useTransparentBounds(true)
+                    .find();
+        } catch (StackOverflowError e) {
+            throw invalid("is nested too deeply. Simplify it");
+        }
+    }
+
+    private static FaultException invalid(String why) {
+        return Faults.invalid("", "The regular expression " + why + ".");
+    }
+
+    private static final class CountedName implements CharSequence {
+        private final String name;
+        private int steps;
+
+        CountedName(String name) {
+            this.name = name;
+        }
+
+        private String read() {
+            if (++steps > MAX_STEPS) {
+                throw invalid("needs too much backtracking. Simplify it");
+            }
+            return name;
+        }
+
+        @Override
+        public int length() {
+            return read().length();
+        }
+
+        @Override
+        public char charAt(int index) {
+            return read().charAt(index);
+        }
+
+        @Override
+        public CharSequence subSequence(int start, int end) {
+            return read().substring(start, end);
+        }
+
+        @Override
+        public String toString() {
+            return name;
+        }
+    }
+}

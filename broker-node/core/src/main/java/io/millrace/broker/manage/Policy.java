@@ -1,0 +1,94 @@
+package io.millrace.broker.manage;
+
+import io.millrace.broker.name.Namespace;
+import io.millrace.common.Faults;
+import io.millrace.error.FaultException;
+import io.millrace.management.QueueDefinition;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** A policy of a definitions file, which an import converts to queue arguments by RabbitMQ's rules. Immutable. */
+record Policy(
+        Namespace namespace,
+        String name,
+        NamePattern pattern,
+        String applyTo,
+        int priority,
+        Map<String, @Nullable Object> definition) {
+    /** The lower value of the policy and the argument applies. */
+    private static final Set<String> LIMITS =
+            Set.of("message-ttl", "expires", "max-length", "max-length-bytes", "delivery-limit");
+
+    /** The argument takes precedence. */
+    private static final Set<String> OPTIONS =
+            Set.of("overflow", "dead-letter-exchange", "dead-letter-routing-key", "dead-letter-strategy");
+
+    private static final Set<String> QUORUM_ONLY = Set.of("delivery-limit", "dead-letter-strategy");
+
+    static Policy of(Namespace namespace, String name, JsonFields json) {
+        try {
+            return new Policy(
+                    namespace,
+                    name,
+                    new NamePattern(json.text("pattern"), false),
+                    json.text("apply-to", "all"),
+                    json.number("priority", 0),
+                    json.table("definition"));
+        } catch (FaultException e) {
+            throw Faults.invalid(
+                    "policy/" + name,
+                    "Policy '" + name + "' is invalid, so nothing was imported. "
+                            + e.fault().message());
+        }
+    }
+
+    /** Returns the matching policy with the highest priority. A queue has at most one. */
+    static Optional<Policy> choose(List<Policy> policies, Namespace namespace, QueueDefinition queue) {
+        List<String> targets = List.of("all", "queues", queue.type() + "_queues");
+        return policies.stream()
+                .filter(policy -> policy.namespace.equals(namespace)
+                        && targets.contains(policy.applyTo)
+                        && policy.pattern.isFoundIn(queue.name()))
+                .max(Comparator.comparingInt(Policy::priority));
+    }
+
+    /** Returns the keys that have no queue argument. */
+    List<String> unsupportedKeys() {
+        return definition.keySet().stream()
+                .filter(key -> !isSupported(key))
+                .sorted()
+                .toList();
+    }
+
+    private static boolean isSupported(String key) {
+        return LIMITS.contains(key) || OPTIONS.contains(key);
+    }
+
+    QueueDefinition apply(QueueDefinition queue) {
+        Map<String, @Nullable Object> arguments = new TreeMap<>(queue.arguments());
+        Set<String> changed = new TreeSet<>(queue.policyArguments());
+        definition.forEach((key, value) -> {
+            Object own = arguments.get("x-" + key);
+            boolean isLower = own instanceof Long limit && value instanceof Long wanted && wanted < limit;
+            if (hasEffect(key, queue) && (own == null || isLower)) {
+                arguments.put("x-" + key, value);
+                changed.add("x-" + key);
+            }
+        });
+        return new QueueDefinition(queue.name(), queue.durable(), queue.autoDelete(), queue.kind(), arguments, changed);
+    }
+
+    private boolean hasEffect(String key, QueueDefinition queue) {
+        if (key.equals("dead-letter-routing-key")) {
+            return definition.containsKey("dead-letter-exchange")
+                    || queue.arguments().containsKey("x-dead-letter-exchange");
+        }
+        return isSupported(key) && (queue.type().equals("quorum") || !QUORUM_ONLY.contains(key));
+    }
+}
