@@ -24,7 +24,7 @@ public final class Connections implements AutoCloseable {
     /**
      * Larger than every response of a broker: a batch that exceeds the requested size is sent in a response of its own.
      */
-    private static final int MAX_MESSAGE_BYTES = 128 << 20;
+    private static final int MAX_MESSAGE_BYTES = 136 << 20;
 
     /**
      * A connection over an interrupted network is closed after the interval plus the timeout. Without them, only the
