@@ -39,6 +39,7 @@ final class JsonRecordFormat implements RecordFormat {
                     json.writeEndObject();
                 }
                 json.writeEndArray();
+                AmqpEnvelope.write(json, record.headers());
             }
             json.writeEndObject();
         }

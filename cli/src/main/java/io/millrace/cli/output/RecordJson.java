@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import io.millrace.client.Header;
+import io.millrace.client.QueueMessage;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.RecordComponent;
@@ -40,6 +41,9 @@ public final class RecordJson {
             json.writeStartObject();
             for (RecordComponent component : value.getClass().getRecordComponents()) {
                 writeField(json, component.getName(), read(component, value), value instanceof Header);
+            }
+            if (value instanceof QueueMessage message) {
+                AmqpEnvelope.write(json, message.headers());
             }
             json.writeEndObject();
         } else if (value instanceof Map<?, ?> map) {

@@ -27,7 +27,13 @@ public record TailFormat(Style style, @Nullable Pattern marked) implements Recor
             line.append(' ').append(shown(Legible.text(record.value()), false));
         }
         for (Header header : record.headers()) {
-            line.append(' ').append(style.faint(Legible.text(header.key()) + "=" + Legible.text(header.value())));
+            if (!AmqpEnvelope.isEncoded(header)) {
+                line.append(' ').append(style.faint(Legible.text(header.key()) + "=" + Legible.text(header.value())));
+            }
+        }
+        String amqp = AmqpEnvelope.json(record.headers());
+        if (amqp != null) {
+            line.append(' ').append(style.faint("amqp=" + Legible.text(amqp)));
         }
         out.write(line.append('\n').toString().getBytes(StandardCharsets.UTF_8));
     }

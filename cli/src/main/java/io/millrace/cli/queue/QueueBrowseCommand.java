@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
         name = "browse",
         header = "List a queue's failed messages, with the reason for each failure.",
         description = "Lists the messages that are waiting for a retry or, with --dead, the dead and expired"
-                + " messages. Does not change the queue.",
+                + " messages. Does not change the queue. JSON and YAML output includes the content, and the decoded"
+                + " properties and headers of AMQP messages.",
         footer = {
             "",
             "Examples:",

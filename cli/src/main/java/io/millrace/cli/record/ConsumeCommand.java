@@ -36,6 +36,7 @@ import picocli.CommandLine.Parameters;
             "Records are printed in offset order within a partition. Partitions are interleaved.",
             "With --group, reading starts at the group's committed offsets, and printed records are committed.",
             "With --format json, JSON objects and arrays are embedded unchanged, and other text becomes a string. Binary values are Base64-encoded in the field valueBase64.",
+            "The field amqp has the decoded properties and headers of an AMQP message, including x-death.",
             "Control characters are escaped on a terminal. Output to a file or pipe is not modified.",
             "",
             "Examples:",

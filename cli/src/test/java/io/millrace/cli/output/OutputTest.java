@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Header;
 import io.millrace.client.QueueMessage;
+import io.millrace.fields.AmqpHeaders;
+import io.millrace.fields.ContentProperties;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -37,6 +40,37 @@ class OutputTest {
     void printsValueAlone() throws IOException {
         assertThat(print(RecordFormat.value(), record(bytes("k"), bytes("v")))).isEqualTo("v\n");
         assertThat(print(RecordFormat.value(), record(bytes("k"), null))).isEqualTo("\n");
+    }
+
+    @Test
+    void decodesAmqpMessagesBesideTheirRawHeaders() throws IOException {
+        Map<String, Object> death = Map.of("x-death", List.of(Map.of("time", Instant.ofEpochSecond(60))));
+        ConsumerRecord record = record(
+                null,
+                bytes("v"),
+                new Header(AmqpHeaders.ROUTE, new AmqpHeaders.Route("events", "paid").encode()),
+                new Header(
+                        AmqpHeaders.PROPERTIES, ContentProperties.encode(Map.of("headers", death, "priority", 200))));
+        String decoded = "{\"exchange\":\"events\",\"routingKey\":\"paid\",\"properties\":"
+                + "{\"headers\":{\"x-death\":[{\"time\":\"1970-01-01T00:01:00Z\"}]},\"priority\":200}}";
+
+        assertThat(print(RecordFormat.json(), record))
+                .contains("{\"key\":\"millrace-amqp-properties\",\"valueBase64\":")
+                .endsWith("],\"amqp\":" + decoded + "}\n");
+        assertThat(print(new TailFormat(Style.PLAIN, null), record)).endsWith(" v amqp=" + decoded + "\n");
+        QueueMessage browsed = new QueueMessage("t", 0, 0, 1, 1, 0, null, null, record.headers(), "");
+        assertThat(RecordJson.of(browsed)).containsIgnoringWhitespaces("\"amqp\":" + decoded);
+        assertThat(RecordYaml.of(browsed)).contains("x-death:", "priority: 200");
+    }
+
+    @Test
+    void printsARecordWhoseAmqpHeadersAreMalformed() throws IOException {
+        for (String name : List.of(AmqpHeaders.PROPERTIES, AmqpHeaders.ROUTE)) {
+            for (Header header : List.of(Header.of(name, "text"), new Header(name, null))) {
+                assertThat(print(RecordFormat.json(), record(null, bytes("v"), header)))
+                        .contains("\"value\":\"v\"", "\"amqp\":{\"error\":\"" + name + " is malformed");
+            }
+        }
     }
 
     @Test
