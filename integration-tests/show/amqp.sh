@@ -1,5 +1,6 @@
 #!/bin/bash
-# Shows that RabbitMQ's clients work unchanged. Needs port 5672, and Debian's python3-pika.
+# Shows that RabbitMQ's clients work unchanged. Needs Debian's python3-pika, and the ports 5672 to 5674, 15672 to 15674
+# and 7710 to 7734. Downloads NestJS and Spring AMQP for points 7 and 8.
 #
 #   integration-tests/show/amqp.sh           with the tests of RabbitMQ's Go client, where Debian's
 #                                            golang-github-rabbitmq-amqp091-go-dev and golang-go are installed,
@@ -17,12 +18,13 @@ ONLY=""
 while [ $# -gt 0 ]; do
   case "$1" in
     --only) ONLY=",${2:?--only needs numbers},"; shift ;;
-    *) sed -n '2,12p' "$0"; exit 2 ;;
+    *) sed -n '2,13p' "$0"; exit 2 ;;
   esac
   shift
 done
 
 . integration-tests/show/common.sh
+. integration-tests/show/amqp-frameworks.sh
 BROKER=""
 end() { # stops the broker, or shows why it has ended
   if [ -n "$BROKER" ] && ! kill "$BROKER" 2> /dev/null; then
@@ -30,6 +32,7 @@ end() { # stops the broker, or shows why it has ended
     echo "The broker had ended with exit code $?. The end of its log:"
     tail -n 40 "$OUT/broker.txt"
   fi
+  stop_cluster
   wait
   rm -rf "$OUT"
 }
@@ -48,6 +51,7 @@ folder=integration-tests/clients/amqp
 if wanted 5; then
   [ -d $folder/node_modules ] || npm --prefix $folder ci --ignore-scripts --no-audit --no-fund --silent
 fi
+if wanted 7 || wanted 8; then install_frameworks; fi
 
 begin
 
@@ -142,8 +146,27 @@ if wanted 6; then
   fi
 fi
 
-# Another broker would disturb the measurements.
+if wanted 7; then
+  title "7. Frameworks and tools with their defaults, on one broker"
+  frameworks 1 1
+fi
+
+# The cluster needs the ports of this broker.
 if [ -n "$BROKER" ] && kill "$BROKER" 2> /dev/null; then wait "$BROKER"; BROKER=""; fi
+
+if wanted 8; then
+  # Both rounds use the same queues. Whichever broker leads a queue, each client and server is at another one in a round.
+  title "8. Frameworks and tools on three brokers"
+  if start_cluster; then
+    echo "  Clients at broker 1, their servers at broker 2"
+    frameworks 1 2
+    echo "  The same queues, with clients at broker 2 and their servers at broker 3"
+    frameworks 2 3
+  else
+    verdict 1 "the cluster starts"
+  fi
+  stop_cluster
+fi
 
 title "Result"
 verdict $FAILED "RabbitMQ's clients, unchanged"
