@@ -16,8 +16,11 @@ import io.millrace.cli.cluster.ClusterStatusCommand;
 import io.millrace.cli.cluster.VerifyCommand;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Version;
+import io.millrace.cli.connection.ConnectionCommand;
+import io.millrace.cli.definitions.DefinitionsCommand;
 import io.millrace.cli.demo.DemoCommand;
 import io.millrace.cli.doctor.DoctorCommand;
+import io.millrace.cli.exchange.ExchangeCommand;
 import io.millrace.cli.group.GroupCommand;
 import io.millrace.cli.namespace.NamespaceCommand;
 import io.millrace.cli.queue.QueueCommand;
@@ -49,6 +52,9 @@ import picocli.CommandLine.Spec;
             GroupCommand.class,
             QueueCommand.class,
             WorkCommand.class,
+            ExchangeCommand.class,
+            ConnectionCommand.class,
+            DefinitionsCommand.class,
             NamespaceCommand.class,
             ClusterCommand.class,
             ClusterStatusCommand.class,

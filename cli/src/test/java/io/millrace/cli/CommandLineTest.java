@@ -115,6 +115,12 @@ class CommandLineTest {
                 "topic                                               | missing subcommand: expected create, list",
                 "group                                               | expected list, describe, explain, positions,"
                         + " reset, pause, resume, export, import or delete",
+                "exchange bind x                                     | either --queue or --exchange",
+                "exchange bind x --queue q --exchange y              | either --queue or --exchange",
+                "exchange declare x --arguments a=1                  | expected one JSON object",
+                "queue declare q --arguments {}{}                    | expected one JSON object",
+                "exchange publish x --properties {\"ttl\":1}         | unknown property 'ttl'",
+                "queue get q --max 1001                              | --max must be from 1 to 1000",
                 "group delete billing                                | use --yes",
                 "group reset billing                                 | specify either --to",
                 "group reset billing --to start --back 2h            | specify either --to",

@@ -44,6 +44,7 @@ public final class MillraceClient implements AutoCloseable {
     private final Queues queues;
     private final Access access;
     private final Namespaces namespaces;
+    private final UnaryCalls calls;
     private final Members members;
     private final AtomicWrites atomicWrites;
     private final ReentrantLock lock = new ReentrantLock();
@@ -94,6 +95,7 @@ public final class MillraceClient implements AutoCloseable {
         this.queues = new Queues(cluster, config.requestTimeout().toNanos());
         this.access = new Access(cluster, config.requestTimeout().toNanos());
         this.namespaces = new Namespaces(cluster, config.requestTimeout().toNanos());
+        this.calls = new UnaryCalls(cluster, config.requestTimeout().toNanos());
         this.members = new Members(cluster, positions, config.clientId(), time, random);
         this.atomicWrites = new AtomicWrites(
                 cluster,
@@ -233,6 +235,26 @@ public final class MillraceClient implements AutoCloseable {
     /** Returns the admin API for namespaces. */
     public Namespaces namespaces() {
         return namespaces;
+    }
+
+    /** Returns the admin API for exchanges and bindings. */
+    public Exchanges exchanges() {
+        return new Exchanges(calls);
+    }
+
+    /** Returns the admin API for the queues of AMQP clients. */
+    public AmqpQueues amqpQueues() {
+        return new AmqpQueues(calls);
+    }
+
+    /** Returns the admin API for definitions files. */
+    public Definitions definitions() {
+        return new Definitions(calls);
+    }
+
+    /** Returns the admin API for the connections of AMQP clients. */
+    public ClientConnections clientConnections() {
+        return new ClientConnections(calls);
     }
 
     /** Returns the admin API for work queues. */

@@ -62,6 +62,8 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case UNKNOWN_NAMESPACE ->
                 "List namespaces with 'millrace namespace list', or create one with 'millrace namespace"
                         + " create NAME'.";
+            case UNKNOWN_EXCHANGE -> "List exchanges with 'millrace exchange list'.";
+            case UNKNOWN_CONNECTION -> "List connections with 'millrace client list'.";
             case GROUP_HAS_MEMBERS -> "List the members with 'millrace group describe GROUP'.";
             case TOPIC_ALREADY_EXISTS ->
                 "To use the existing topic, run 'topic create' with --if-not-exists, or 'queue create'"
@@ -99,8 +101,13 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
 
     private static ExitCode exitCode(MillraceException failure) {
         return switch (failure.code()) {
-            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_QUEUE, UNKNOWN_NAMESPACE ->
-                ExitCode.NOT_FOUND;
+            case UNKNOWN_TOPIC,
+                    UNKNOWN_PARTITION,
+                    UNKNOWN_GROUP,
+                    UNKNOWN_QUEUE,
+                    UNKNOWN_NAMESPACE,
+                    UNKNOWN_EXCHANGE,
+                    UNKNOWN_CONNECTION -> ExitCode.NOT_FOUND;
             case INTERNAL, CORRUPT, CANCELLED, DAMAGED_DIRECTORY -> ExitCode.FAILURE;
             default -> failure.isRetryable() ? ExitCode.UNAVAILABLE : ExitCode.REFUSED;
         };

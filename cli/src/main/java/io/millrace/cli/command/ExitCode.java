@@ -11,7 +11,7 @@ public enum ExitCode {
     OUT_OF_MEMORY(3, "out of memory; increase the heap, for example with MILLRACE_JAVA_OPTS=-Xmx1g"),
     UNAVAILABLE(4, "timed out or temporarily unavailable; you can retry, but a write may have taken effect"),
     REFUSED(5, "the request or its data was rejected; a retry will fail again"),
-    NOT_FOUND(6, "topic, partition, group or file not found"),
+    NOT_FOUND(6, "topic, queue, file or other named object not found"),
     UNEQUAL(7, "replicas differ, or a replica cannot read its data");
 
     private final int number;

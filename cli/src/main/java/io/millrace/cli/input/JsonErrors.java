@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Error messages for JSON that cannot be parsed, or that lacks a field. */
-final class JsonErrors {
+public final class JsonErrors {
     private static final int MAX_NAMES = 30;
     private static final int MAX_NAME_CHARS = 60;
 
     private JsonErrors() {}
 
-    static String reason(JacksonException error) {
+    public static String reason(JacksonException error) {
         if (error instanceof JsonEOFException) {
             return "unexpected end of input inside a value";
         }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import io.millrace.client.Header;
 import io.millrace.client.QueueMessage;
+import io.millrace.fields.FieldText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.RecordComponent;
@@ -68,7 +69,7 @@ public final class RecordJson {
         } else if (value instanceof OptionalLong number) {
             write(json, number.isPresent() ? (Object) number.getAsLong() : null);
         } else {
-            json.writeString(value.toString());
+            json.writeString(FieldText.of(value));
         }
     }
 

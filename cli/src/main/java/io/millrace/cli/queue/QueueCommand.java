@@ -9,10 +9,13 @@ import picocli.CommandLine.Command;
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             QueueCreateCommand.class,
+            QueueDeclareCommand.class,
             QueueListCommand.class,
+            QueueStatsCommand.class,
             QueueDescribeCommand.class,
             QueueExplainCommand.class,
             QueueBrowseCommand.class,
+            QueueGetCommand.class,
             QueueRedriveCommand.class,
             QueueRewindCommand.class,
             QueuePurgeCommand.class,
@@ -36,7 +39,7 @@ import picocli.CommandLine.Command;
         })
 public final class QueueCommand extends CommandGroup {
     public QueueCommand() {
-        super("missing subcommand: expected create, list, describe, explain, browse, redrive, rewind,"
-                + " purge, park, unpark, postpone, pause, resume or delete");
+        super("missing subcommand: expected create, declare, list, stats, describe, explain, browse, get, redrive,"
+                + " rewind, purge, park, unpark, postpone, pause, resume or delete");
     }
 }

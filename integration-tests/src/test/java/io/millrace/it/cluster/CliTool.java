@@ -82,7 +82,17 @@ public final class CliTool {
     /** The environment of this process does not reach the options in {@link #run}; one that is given twice is refused. */
     private String[] withBootstrap(String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
-        boolean talks = List.of("topic", "produce", "consume", "group", "cluster", "queue", "namespace")
+        boolean talks = List.of(
+                        "topic",
+                        "produce",
+                        "consume",
+                        "group",
+                        "cluster",
+                        "queue",
+                        "namespace",
+                        "exchange",
+                        "client",
+                        "definitions")
                 .contains(all.get(0));
         if (talks && !all.contains("--bootstrap") && !all.contains("--help")) {
             all.add("--bootstrap");

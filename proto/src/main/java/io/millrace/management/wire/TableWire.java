@@ -1,6 +1,9 @@
 package io.millrace.management.wire;
 
+import com.google.protobuf.ByteString;
+import io.millrace.common.Faults;
 import io.millrace.v1.TableField;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +34,10 @@ final class TableWire {
             field.setInteger(((Number) value).longValue());
         } else if (value instanceof Number number) {
             field.setReal(number.doubleValue());
+        } else if (value instanceof byte[] bytes) {
+            field.setBinary(ByteString.copyFrom(bytes));
+        } else if (value instanceof Instant time) {
+            field.setTimestampSeconds(time.getEpochSecond());
         } else if (value instanceof Map<?, ?> table) {
             field.getTableBuilder().addAllFields(encode(table));
         } else if (value instanceof List<?> array) {
@@ -39,7 +46,7 @@ final class TableWire {
                             array.stream().map(element -> field("", element)).toList());
         } else if (value != null) {
             throw new IllegalArgumentException(
-                    "the field '" + name + "' must be a string, number, boolean, list or map, not "
+                    "the field '" + name + "' must be a string, number, boolean, instant, byte array, list or map, not "
                             + value.getClass().getSimpleName());
         }
         return field.build();
@@ -57,6 +64,8 @@ final class TableWire {
             case INTEGER -> field.getInteger();
             case REAL -> field.getReal();
             case FLAG -> field.getFlag();
+            case BINARY -> field.getBinary().toByteArray();
+            case TIMESTAMP_SECONDS -> timestamp(field);
             case TABLE -> decode(field.getTable().getFieldsList());
             case ARRAY -> {
                 List<@Nullable Object> array = new ArrayList<>();
@@ -65,5 +74,13 @@ final class TableWire {
             }
             case VALUE_NOT_SET -> null;
         };
+    }
+
+    private static Instant timestamp(TableField field) {
+        long seconds = field.getTimestampSeconds();
+        if (seconds < 0 || seconds > Instant.MAX.getEpochSecond()) {
+            throw Faults.invalid("", "The timestamp '" + field.getName() + "' is out of range: " + seconds + ".");
+        }
+        return Instant.ofEpochSecond(seconds);
     }
 }

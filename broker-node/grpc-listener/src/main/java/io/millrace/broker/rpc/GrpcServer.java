@@ -30,6 +30,8 @@ import io.millrace.broker.rpc.call.RequestId;
 import io.millrace.broker.rpc.fetch.FetchService;
 import io.millrace.broker.rpc.group.GroupService;
 import io.millrace.broker.rpc.group.PositionService;
+import io.millrace.broker.rpc.manage.ConnectionService;
+import io.millrace.broker.rpc.manage.ExchangeService;
 import io.millrace.broker.rpc.produce.ProduceService;
 import io.millrace.broker.rpc.queue.QueueService;
 import io.millrace.broker.rpc.transport.Transport;
@@ -135,6 +137,8 @@ public final class GrpcServer {
                 .addService(groups)
                 .addService(new NamespaceService(core.namespaces(), groups::count, errors))
                 .addService(new QueueService(core, settings, errors, deadlines, gate))
+                .addService(new ExchangeService(core.management(), errors))
+                .addService(new ConnectionService(core.management(), errors))
                 .addService(new AccessService(
                         core.logins(), () -> core.metadata().image().access(), core.unready(), errors))
                 .addService(health.getHealthService())

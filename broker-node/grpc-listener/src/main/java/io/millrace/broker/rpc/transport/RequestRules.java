@@ -10,7 +10,9 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.v1.ImportDefinitionsRequest;
 import io.millrace.v1.ProduceRequest;
+import io.millrace.v1.PublishMessageRequest;
 import io.millrace.v1.PublishRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
@@ -28,7 +30,7 @@ import java.util.zip.GZIPInputStream;
  * @param maxParsedBytes see {@link ParsedSize}
  */
 record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxParsedBytes) {
-    /** Maximum size of a request that contains no records. */
+    /** Maximum size of a request that contains no records, message or definitions. */
     static final int SHORT_BYTES = 4 << 20;
 
     /** The name of the limit in the fault of a request that is too large. */
@@ -47,8 +49,11 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
     static RequestRules of(MethodDescriptor<?, ?> method, boolean lacksLogin, Transport.Limits limits) {
         Message prototype = (Message)
                 Objects.requireNonNull(((PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype());
-        boolean hasRecords = prototype instanceof ProduceRequest || prototype instanceof PublishRequest;
-        int maxBytes = hasRecords ? limits.maxMessageBytes() : Math.min(SHORT_BYTES, limits.maxMessageBytes());
+        boolean mayBeLarge = prototype instanceof ProduceRequest
+                || prototype instanceof PublishRequest
+                || prototype instanceof PublishMessageRequest
+                || prototype instanceof ImportDefinitionsRequest;
+        int maxBytes = mayBeLarge ? limits.maxMessageBytes() : Math.min(SHORT_BYTES, limits.maxMessageBytes());
         return new RequestRules(
                 prototype,
                 method.getType().clientSendsOneMessage(),

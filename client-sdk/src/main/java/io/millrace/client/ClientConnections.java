@@ -1,0 +1,45 @@
+package io.millrace.client;
+
+import io.millrace.client.transport.ManagementCalls;
+import io.millrace.management.ClientConnection;
+import io.millrace.management.ConnectionListing;
+import io.millrace.management.wire.ConnectionWire;
+import io.millrace.v1.DescribeConnectionRequest;
+import io.millrace.v1.DisconnectRequest;
+import io.millrace.v1.ListConnectionsRequest;
+import io.millrace.v1.ListConnectionsResponse;
+
+/**
+ * Lists and closes the AMQP connections of all brokers. Thread safe. Each call blocks for at most the client's request
+ * timeout and throws a {@link MillraceException} on failure.
+ */
+public final class ClientConnections {
+    private final UnaryCalls brokers;
+
+    ClientConnections(UnaryCalls brokers) {
+        this.brokers = brokers;
+    }
+
+    /** Returns the user's connections in all namespaces, and those of others if the user may monitor the cluster. */
+    public ConnectionListing list() {
+        ListConnectionsResponse response =
+                brokers.call(ManagementCalls.LIST_CONNECTIONS, ListConnectionsRequest.getDefaultInstance());
+        return new ConnectionListing(
+                response.getConnectionsList().stream()
+                        .map(ConnectionWire::decode)
+                        .toList(),
+                response.getMissingBrokersList());
+    }
+
+    public ClientConnection describe(String id) {
+        var request = DescribeConnectionRequest.newBuilder().setId(id).build();
+        return ConnectionWire.decode(
+                brokers.call(ManagementCalls.DESCRIBE_CONNECTION, request).getConnection());
+    }
+
+    /** Starts to close a connection, and sends its client the reason. That of another user requires an administrator. */
+    public void close(String id, String reason) {
+        var request = DisconnectRequest.newBuilder().setId(id).setReason(reason).build();
+        var unused = brokers.call(ManagementCalls.DISCONNECT, request);
+    }
+}

@@ -1,0 +1,40 @@
+package io.millrace.client;
+
+import io.millrace.client.transport.ManagementCalls;
+import io.millrace.management.DefinitionsScope;
+import io.millrace.management.ImportReport;
+import io.millrace.management.wire.DefinitionWire;
+import io.millrace.v1.ExportDefinitionsRequest;
+import io.millrace.v1.ImportDefinitionsRequest;
+
+/**
+ * Exports and imports exchanges, queues and bindings in the JSON format of RabbitMQ. Thread safe. Each call blocks for
+ * at most the client's request timeout and throws a {@link MillraceException} on failure.
+ */
+public final class Definitions {
+    private final UnaryCalls brokers;
+
+    Definitions(UnaryCalls brokers) {
+        this.brokers = brokers;
+    }
+
+    /** Returns the definitions that the client may describe. */
+    public String exportJson(DefinitionsScope scope) {
+        var request = ExportDefinitionsRequest.newBuilder()
+                .setAllNamespaces(scope == DefinitionsScope.CLUSTER)
+                .build();
+        return brokers.call(ManagementCalls.EXPORT_DEFINITIONS, request).getJson();
+    }
+
+    /**
+     * Creates what the definitions contain, and deletes nothing. An item that fails does not stop the import, so check
+     * {@link ImportReport#hasFailures}. An import is safe to repeat.
+     */
+    public ImportReport importJson(String json, DefinitionsScope scope) {
+        var request = ImportDefinitionsRequest.newBuilder()
+                .setJson(json)
+                .setAllNamespaces(scope == DefinitionsScope.CLUSTER)
+                .build();
+        return DefinitionWire.decode(brokers.call(ManagementCalls.IMPORT_DEFINITIONS, request));
+    }
+}

@@ -1,0 +1,106 @@
+package io.millrace.client;
+
+import io.millrace.client.transport.ManagementCalls;
+import io.millrace.management.BindingDefinition;
+import io.millrace.management.ExchangeDefinition;
+import io.millrace.management.ExchangeMessage;
+import io.millrace.management.wire.DefinitionWire;
+import io.millrace.management.wire.MessageWire;
+import io.millrace.v1.BindRequest;
+import io.millrace.v1.DeclareExchangeRequest;
+import io.millrace.v1.DeleteExchangeRequest;
+import io.millrace.v1.DescribeExchangeRequest;
+import io.millrace.v1.ListBindingsRequest;
+import io.millrace.v1.ListExchangesRequest;
+import io.millrace.v1.PublishMessageRequest;
+import io.millrace.v1.UnbindRequest;
+import java.util.List;
+
+/**
+ * Manages the exchanges and bindings of AMQP clients. Thread safe. Each call blocks for at most the client's request
+ * timeout and throws a {@link MillraceException} on failure.
+ */
+public final class Exchanges {
+    private final UnaryCalls brokers;
+
+    Exchanges(UnaryCalls brokers) {
+        this.brokers = brokers;
+    }
+
+    /** Returns the exchanges that the client may describe, sorted by name. The default exchange has an empty name. */
+    public List<ExchangeDefinition> list() {
+        return brokers
+                .call(ManagementCalls.LIST_EXCHANGES, ListExchangesRequest.getDefaultInstance())
+                .getExchangesList()
+                .stream()
+                .map(DefinitionWire::decode)
+                .toList();
+    }
+
+    public ExchangeDefinition describe(String name) {
+        var request = DescribeExchangeRequest.newBuilder().setName(name).build();
+        return DefinitionWire.decode(
+                brokers.call(ManagementCalls.DESCRIBE_EXCHANGE, request).getExchange());
+    }
+
+    /** Creates an exchange. Returns false if an equivalent one exists, and fails if a different one has the name. */
+    public boolean declare(ExchangeDefinition exchange) {
+        var request = DeclareExchangeRequest.newBuilder()
+                .setExchange(DefinitionWire.encode(exchange))
+                .build();
+        return brokers.call(ManagementCalls.DECLARE_EXCHANGE, request).getCreated();
+    }
+
+    /**
+     * Deletes an exchange with its bindings.
+     *
+     * @param ifUnused fail if it is the source of a binding
+     */
+    public void delete(String name, boolean ifUnused) {
+        var request = DeleteExchangeRequest.newBuilder()
+                .setName(name)
+                .setIfUnused(ifUnused)
+                .build();
+        var unused = brokers.call(ManagementCalls.DELETE_EXCHANGE, request);
+    }
+
+    /** Returns the bindings that the client may describe, without the implicit ones of the default exchange. */
+    public List<BindingDefinition> bindings() {
+        return bindings(ListBindingsRequest.getDefaultInstance());
+    }
+
+    /** Returns the bindings by which one exchange routes. */
+    public List<BindingDefinition> bindings(String source) {
+        return bindings(ListBindingsRequest.newBuilder().setSource(source).build());
+    }
+
+    private List<BindingDefinition> bindings(ListBindingsRequest request) {
+        return brokers.call(ManagementCalls.LIST_BINDINGS, request).getBindingsList().stream()
+                .map(DefinitionWire::decode)
+                .toList();
+    }
+
+    /** Adds a binding. Returns false if it exists. */
+    public boolean bind(BindingDefinition binding) {
+        var request = BindRequest.newBuilder()
+                .setBinding(DefinitionWire.encode(binding))
+                .build();
+        return brokers.call(ManagementCalls.BIND, request).getCreated();
+    }
+
+    /** Removes a binding. Returns false if it does not exist. */
+    public boolean unbind(BindingDefinition binding) {
+        var request = UnbindRequest.newBuilder()
+                .setBinding(DefinitionWire.encode(binding))
+                .build();
+        return brokers.call(ManagementCalls.UNBIND, request).getRemoved();
+    }
+
+    /** Routes a message, and waits until all its queues have stored it. Returns false if it was routed to none. */
+    public boolean publish(ExchangeMessage message) {
+        var request = PublishMessageRequest.newBuilder()
+                .setMessage(MessageWire.encode(message))
+                .build();
+        return brokers.call(ManagementCalls.PUBLISH_MESSAGE, request).getRouted();
+    }
+}
