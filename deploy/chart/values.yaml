@@ -43,6 +43,7 @@ kafka:
   outside: []
 
 # AMQP listener for RabbitMQ clients on port 5672; see docs/start/from-rabbitmq.md. Every broker serves all queues.
+# The management HTTP API is on port 15672; see docs/reference/management-api.md.
 amqp:
   enabled: true
 

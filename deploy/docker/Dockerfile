@@ -27,6 +27,7 @@ USER 7070:7070
 # Clients on the host connect to the published port on localhost. For clients in other containers or on other machines, set
 # MILLRACE_LISTEN_ADVERTISED_HOST to a host name that they can resolve.
 # Port 9092 is the Kafka listener and 5672 the AMQP listener. Set a port to -1 to disable its listener.
+# Port 15672 is the management HTTP API. A secured broker opens it with MILLRACE_AMQP_MANAGEMENT_PORT=15672.
 # LANG also applies to commands that you run with `docker exec`.
 # The service profile enables the optimizing compiler, even with few CPUs. The Compose file and the chart inherit it.
 ENV LANG=C.UTF-8 \
@@ -38,7 +39,7 @@ ENV LANG=C.UTF-8 \
     MILLRACE_AMQP_HOST=0.0.0.0 \
     MILLRACE_AMQP_PORT=5672
 VOLUME /var/lib/millrace
-EXPOSE 7070 7071 7072 7073 7074 9092 5672
+EXPOSE 7070 7071 7072 7073 7074 9092 5672 15672
 HEALTHCHECK --interval=10s --timeout=3s --start-period=5m \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/7071 && printf 'GET /livez HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q live <&3"]
 ENTRYPOINT ["millrace"]

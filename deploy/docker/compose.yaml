@@ -42,6 +42,7 @@ x-settings: &settings
   # Kafka clients connect to every broker. Clients on the host use port 9093, which advertises the published ports.
   MILLRACE_KAFKA_OUTSIDE_PORT: 9093
   MILLRACE_KAFKA_OUTSIDE_ADVERTISED_HOST: localhost
+  MILLRACE_AMQP_MANAGEMENT_PORT: "15672"
   # Applies when security is off. The HTTP ports are published on loopback only.
   MILLRACE_HTTP_CONSOLE_HOSTS: localhost
 
@@ -63,7 +64,7 @@ services:
       MILLRACE_LISTEN_ADVERTISED_HOST: broker-1
       MILLRACE_CLUSTER_ADVERTISED_HOST: broker-1
       MILLRACE_KAFKA_OUTSIDE_ADVERTISED_PORT: 9092
-    ports: ["127.0.0.1:7070:7070", "127.0.0.1:7071:7071", "127.0.0.1:9092:9093", "127.0.0.1:5672:5672"]
+    ports: ["127.0.0.1:7070:7070", "127.0.0.1:7071:7071", "127.0.0.1:9092:9093", "127.0.0.1:5672:5672", "127.0.0.1:15672:15672"]
     volumes: ["broker-1:/var/lib/millrace", "certificates:/etc/millrace/tls:ro"]
   broker-2:
     <<: *broker
@@ -75,7 +76,7 @@ services:
       MILLRACE_LISTEN_ADVERTISED_HOST: broker-2
       MILLRACE_CLUSTER_ADVERTISED_HOST: broker-2
       MILLRACE_KAFKA_OUTSIDE_ADVERTISED_PORT: 9192
-    ports: ["127.0.0.1:7170:7070", "127.0.0.1:7171:7071", "127.0.0.1:9192:9093", "127.0.0.1:5772:5672"]
+    ports: ["127.0.0.1:7170:7070", "127.0.0.1:7171:7071", "127.0.0.1:9192:9093", "127.0.0.1:5772:5672", "127.0.0.1:15772:15672"]
     volumes: ["broker-2:/var/lib/millrace", "certificates:/etc/millrace/tls:ro"]
   broker-3:
     <<: *broker
@@ -87,7 +88,7 @@ services:
       MILLRACE_LISTEN_ADVERTISED_HOST: broker-3
       MILLRACE_CLUSTER_ADVERTISED_HOST: broker-3
       MILLRACE_KAFKA_OUTSIDE_ADVERTISED_PORT: 9292
-    ports: ["127.0.0.1:7270:7070", "127.0.0.1:7271:7071", "127.0.0.1:9292:9093", "127.0.0.1:5872:5672"]
+    ports: ["127.0.0.1:7270:7070", "127.0.0.1:7271:7071", "127.0.0.1:9292:9093", "127.0.0.1:5872:5672", "127.0.0.1:15872:15672"]
     volumes: ["broker-3:/var/lib/millrace", "certificates:/etc/millrace/tls:ro"]
 
 volumes:

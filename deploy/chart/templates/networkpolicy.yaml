@@ -31,6 +31,7 @@ spec:
         {{- end }}
         {{- if include "millrace.hasAmqp" . }}
         - port: amqp
+        - port: management
         {{- end }}
     {{- if and .Values.kafka.enabled .Values.kafka.outside }}
     # Kafka clients outside the Kubernetes cluster.

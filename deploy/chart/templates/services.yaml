@@ -21,6 +21,9 @@ spec:
     - name: amqp
       port: 5672
       targetPort: amqp
+    - name: management
+      port: 15672
+      targetPort: management
     {{- end }}
 ---
 # Headless service with one DNS name per broker.
@@ -62,4 +65,7 @@ spec:
     - name: amqp
       port: 5672
       targetPort: amqp
+    - name: management
+      port: 15672
+      targetPort: management
     {{- end }}

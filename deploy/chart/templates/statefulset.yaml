@@ -109,6 +109,8 @@ spec:
             - kafka.port={{ if .Values.kafka.enabled }}9092{{ else }}-1{{ end }}
             - --set
             - amqp.port={{ if include "millrace.hasAmqp" . }}5672{{ else }}-1{{ end }}
+            - --set
+            - amqp.management-port={{ if include "millrace.hasAmqp" . }}15672{{ else }}-1{{ end }}
             {{- range $key, $value := .Values.settings }}
             - --set
             - {{ include "millrace.setting" (list $key $value) | quote }}
@@ -142,6 +144,8 @@ spec:
             {{- if include "millrace.hasAmqp" . }}
             - name: amqp
               containerPort: 5672
+            - name: management
+              containerPort: 15672
             {{- end }}
           # /livez responds as soon as the HTTP port is open, even while the broker opens its shards or waits for other seeds.
           startupProbe:

@@ -32,9 +32,11 @@ final class UsualPortsIT {
                     ForkedBroker second = start(network, 7170)) {
                 assertThat(first.port("kafkaPort")).isEqualTo(9092);
                 assertThat(first.port("amqpPort")).isEqualTo(5672);
+                assertThat(first.port("managementPort")).isEqualTo(15_672);
                 assertThat(first.log()).content().contains("kafka 127.0.0.1:9092", "amqp 127.0.0.1:5672");
                 assertThat(second.port("kafkaPort")).isZero();
                 assertThat(second.port("amqpPort")).isZero();
+                assertThat(second.port("managementPort")).isZero();
                 assertThat(second.log()).content().contains("Port 9092 is in use", "Port 5672 is in use");
             }
         }

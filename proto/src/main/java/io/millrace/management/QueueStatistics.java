@@ -15,6 +15,22 @@ public record QueueStatistics(
         Rate delivered,
         Rate redelivered,
         Rate acked) {
+    public static final QueueStatistics ZERO =
+            new QueueStatistics(0, 0, 0, 0, Rate.ZERO, Rate.ZERO, Rate.ZERO, Rate.ZERO);
+
+    /** Returns the sum of two queues, with the leader of this one. */
+    public QueueStatistics plus(QueueStatistics other) {
+        return new QueueStatistics(
+                leader,
+                ready + other.ready,
+                unacked + other.unacked,
+                consumers + other.consumers,
+                published.plus(other.published),
+                delivered.plus(other.delivered),
+                redelivered.plus(other.redelivered),
+                acked.plus(other.acked));
+    }
+
     /** A counter of messages, and how fast it has recently grown. */
     public record Rate(long total, double perSecond) {
         public static final Rate ZERO = new Rate(0, 0);

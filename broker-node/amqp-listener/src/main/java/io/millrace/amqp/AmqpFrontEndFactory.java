@@ -1,5 +1,6 @@
 package io.millrace.amqp;
 
+import io.millrace.amqp.manage.AmqpMessaging;
 import io.millrace.amqp.publish.Publisher;
 import io.millrace.amqp.queue.QueueRouter;
 import io.millrace.amqp.server.AmqpServer;
@@ -7,7 +8,6 @@ import io.millrace.amqp.server.Services;
 import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.broker.config.BrokerConfig;
-import io.millrace.broker.config.ProtocolPort;
 import io.millrace.broker.config.Setting;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
@@ -15,24 +15,20 @@ import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
+import io.millrace.broker.manage.BrokerSurvey;
+import io.millrace.broker.manage.QueueMeter;
 import io.millrace.broker.metadata.image.BrokerEntry;
-import io.millrace.common.Faults;
-import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Starts the listener for RabbitMQ's clients. */
 public final class AmqpFrontEndFactory implements FrontEndFactory {
-    private static final Logger LOG = LoggerFactory.getLogger(AmqpFrontEndFactory.class);
 
     /** The room in a batch for a message's properties and headers, beside its body. */
     private static final int PROPERTIES_BYTES = 256 << 10;
@@ -47,7 +43,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
 
     @Override
     public boolean isWanted(BrokerConfig config) {
-        return config.amqp().port().isWanted(config.tls().security());
+        return true; // a broker without the port still leads queues, and serves management calls
     }
 
     @Override
@@ -77,14 +73,21 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 limits.maxBatchBytes() - PROPERTIES_BYTES);
         AmqpServer server =
                 new AmqpServer(loops, services, around.connectionLimits().apply("AMQP"));
-        Running running = new Running(server, router, loops, new ArrayList<>());
+        QueueMeter meter = new QueueMeter(
+                core.partitions(),
+                core.queues().dispatch(),
+                new BrokerSurvey(core.partitions()::image, around.leaders(), around.nanos()));
+        core.management().install(new AmqpMessaging(services, core.partitions(), meter, loops));
+        core.management().clients().add(server.clients(config.cluster().brokerId()));
+        Running running = new Running(server, router, loops, new AmqpPorts(config, core, around));
         queues.deleteAbandoned();
         try {
-            running.ports().addAll(listen(config, core.clientLogins().isRequired(), server));
+            running.opened().open(server);
         } catch (FaultException e) {
             running.stop(Duration.ZERO);
             throw e;
         }
+        repeat(around, meter::sample, QueueMeter.INTERVAL);
         repeat(around, publisher::tidy, TIDY_PAUSE);
         repeat(around, exchanges::tidy, TIDY_PAUSE);
         repeat(around, care::deleteUnused, LOOK_PAUSE);
@@ -103,8 +106,13 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         return running;
     }
 
-    private record Running(AmqpServer server, QueueRouter router, EventLoopGroup loops, List<OpenPort> ports)
+    private record Running(AmqpServer server, QueueRouter router, EventLoopGroup loops, AmqpPorts opened)
             implements FrontEnd {
+        @Override
+        public List<OpenPort> ports() {
+            return opened.all();
+        }
+
         @Override
         public List<BrokerEntry.Listener> listeners() {
             return List.of();
@@ -112,6 +120,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
 
         @Override
         public void stop(Duration grace) {
+            opened.close();
             server.close();
             router.close();
 
@@ -123,29 +132,5 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         var unused = around.timers()
                 .scheduleWithFixedDelay(
                         () -> around.calls().execute(task), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    /** Without logins only clients on the broker's own machine are served, unless amqp.host is set. */
-    private static List<OpenPort> listen(BrokerConfig config, boolean isSecured, AmqpServer server) {
-        ProtocolPort wanted = config.amqp().port();
-        String host = wanted.hostOr(isSecured ? config.listen().host() : ProtocolPort.LOOPBACK);
-        int port = server.listen(host, wanted.number());
-        if (port >= 0) {
-            LOG.info("Listening for AMQP clients on {}:{}", host, port);
-            return List.of(new OpenPort("amqp", host, port));
-        }
-        if (wanted.isRequired()) {
-            throw Faults.failed(
-                    ErrorCode.PORT_IN_USE,
-                    "port/" + wanted.number(),
-                    "Cannot listen for AMQP clients on " + host + ":" + wanted.number()
-                            + ". Stop the process that uses the port, or set amqp.port (--amqp-port) to another"
-                            + " port, to 0 for any free port, or to -1 to disable AMQP.");
-        }
-        LOG.warn(
-                "Port {} is in use, so the AMQP listener is disabled. Set amqp.port (--amqp-port) to"
-                        + " another port, or to -1 if you do not use AMQP.",
-                wanted.number());
-        return List.of();
     }
 }

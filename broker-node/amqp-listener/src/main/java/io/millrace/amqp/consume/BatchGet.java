@@ -7,8 +7,10 @@ import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.management.MessageRequest;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -22,23 +24,16 @@ public final class BatchGet implements QueueWorker.Client {
     private static final int TIMEOUT_SECONDS = 30;
 
     private final QueueWorker worker;
-    private final Credit most;
-    private final Outcome outcome;
+    private final MessageRequest request;
     private final CompletableFuture<List<Got>> result = new CompletableFuture<>();
-    private final List<Arrived> taken = new ArrayList<>();
+    private final List<LeasedMessage> taken = new ArrayList<>();
+    private final List<Got> truncated = new ArrayList<>();
     private long takenBytes;
     private int takenBeforePull;
     private boolean isOver;
 
-    /** What happens to the messages. */
-    public enum Outcome {
-        ACK,
-        REJECT,
-        REQUEUE
-    }
-
     /** @param remaining the number of messages behind this one */
-    public record Got(Message message, boolean isRedelivered, long remaining) {}
+    public record Got(Message message, int bodyBytes, boolean isRedelivered, long remaining) {}
 
     private record Host(
             ScheduledExecutorService loop,
@@ -77,10 +72,8 @@ public final class BatchGet implements QueueWorker.Client {
             ScheduledExecutorService loop,
             LongSupplier nanos,
             DeliveryWindow window,
-            Credit most,
-            Outcome outcome) {
-        this.most = most;
-        this.outcome = outcome;
+            MessageRequest request) {
+        this.request = request;
         this.worker = new QueueWorker(
                 queue, WorkerOptions.POLLING_LISTENER, new Host(loop, nanos, leader, window, this::ended), this);
     }
@@ -97,9 +90,8 @@ public final class BatchGet implements QueueWorker.Client {
             ScheduledExecutorService loop,
             LongSupplier nanos,
             DeliveryWindow window,
-            Credit most,
-            Outcome outcome) {
-        BatchGet get = new BatchGet(queue, leader, loop, nanos, window, most, outcome);
+            MessageRequest request) {
+        BatchGet get = new BatchGet(queue, leader, loop, nanos, window, request);
         loop.execute(get.worker::start);
         Future<?> timeout = loop.schedule(
                 () -> get.ended(Replies.noAnswer(queue.qualifiedName())), TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -122,9 +114,26 @@ public final class BatchGet implements QueueWorker.Client {
         }
         for (Arrived one : messages) {
             one.memory().close();
-            taken.add(one);
+            taken.add(one.held());
             takenBytes += one.held().bytes();
+            truncated.add(truncate(one));
         }
+        if (truncated.stream().anyMatch(got -> got.message().body().length > MessageRequest.MAX_BYTES)) {
+            ended(AmqpException.preconditionFailed("a message is larger than " + MessageRequest.MAX_BYTES
+                    + " bytes; truncate the bodies, or use an AMQP client"));
+        }
+    }
+
+    private Got truncate(Arrived one) {
+        Message whole = one.message();
+        byte[] body = whole.body().length <= request.maxBodyBytes()
+                ? whole.body()
+                : Arrays.copyOf(whole.body(), request.maxBodyBytes());
+        return new Got(
+                new Message(whole.exchange(), whole.routingKey(), whole.properties(), body),
+                whole.body().length,
+                one.isRedelivered(),
+                0);
     }
 
     @Override
@@ -136,17 +145,18 @@ public final class BatchGet implements QueueWorker.Client {
         if (isOver) {
             return;
         }
-        if (mayHaveMore && taken.size() < most.messages() && takenBytes < most.bytes()) {
+        if (mayHaveMore && taken.size() < request.count() && takenBytes < MessageRequest.MAX_BYTES) {
             takenBeforePull = taken.size();
-            worker.pull(new Credit(most.messages() - taken.size(), most.bytes() - takenBytes));
+            worker.pull(new Credit(request.count() - taken.size(), MessageRequest.MAX_BYTES - takenBytes));
             return;
         }
         List<Got> all = new ArrayList<>();
-        for (Arrived one : taken) {
-            all.add(new Got(one.message(), one.isRedelivered(), ready + taken.size() - all.size() - 1));
+        for (Got one : truncated) {
+            all.add(new Got(
+                    one.message(), one.bodyBytes(), one.isRedelivered(), ready + taken.size() - all.size() - 1));
         }
         finish(
-                switch (outcome) {
+                switch (request.settlement()) {
                     case ACK -> Kind.ACK;
                     case REJECT -> worker.rejectKind();
                     case REQUEUE -> Kind.RELEASE; // a look at a message is no failed delivery
@@ -168,6 +178,6 @@ public final class BatchGet implements QueueWorker.Client {
     private void finish(Kind kind) {
         isOver = true;
         worker.cancel();
-        worker.settle(kind, taken.stream().map(Arrived::held).toList(), Credit.NONE, count -> {});
+        worker.settle(kind, List.copyOf(taken), Credit.NONE, count -> {});
     }
 }

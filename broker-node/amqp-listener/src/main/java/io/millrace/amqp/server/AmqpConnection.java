@@ -1,7 +1,6 @@
 package io.millrace.amqp.server;
 
 import io.millrace.amqp.queue.Replies;
-import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.state.Handshake;
 import io.millrace.amqp.state.TimeSlice;
 import io.millrace.amqp.topology.AmqpExchanges;
@@ -12,6 +11,7 @@ import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
@@ -67,6 +67,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private final Inbox inbox;
     private final Outbox outbox;
     private final UUID id = UUID.randomUUID();
+    private final long connectedMillis;
     private final Map<Integer, ClientChannel> channels = new HashMap<>();
     private int holds;
     private int channelErrors;
@@ -89,6 +90,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     AmqpConnection(Services services, Channel socket, Quotas.Shares quotas, Turns turns, LongAdder lateAcks) {
         this.services = services;
         this.socket = socket;
+        this.connectedMillis = services.clock().millis();
         this.lateAcks = lateAcks;
         this.logins = new AmqpLogins(services.logins());
         this.keepAlive = new KeepAlive(this, services.nanos());
@@ -102,6 +104,18 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         return socket.eventLoop();
     }
 
+    long connectedMillis() {
+        return connectedMillis;
+    }
+
+    boolean isOpen() {
+        return handshake.isOpen() && !isClosing && socket.isActive();
+    }
+
+    boolean isBlocked() {
+        return isBlocked;
+    }
+
     UUID id() {
         return id;
     }
@@ -113,7 +127,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     /** Returns the name with which the client has logged in. */
     String user() {
-        return caller.user().isEmpty() ? "guest" : caller.user();
+        return AmqpLogins.shownUser(caller.user());
     }
 
     /** Returns the exchanges of the client's virtual host. */
@@ -477,7 +491,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     /** Moves the client to a virtual host. The reply is the same whether it does not exist or is forbidden. */
     private void enter(String vhost) {
         try {
-            caller = services.namespaces().enter(caller, Vhosts.namespace(vhost));
+            caller = services.namespaces().enter(caller, Namespace.ofVhost(vhost));
         } catch (FaultException e) {
             throw e.fault().code() == ErrorCode.SHARD_UNAVAILABLE
                     ? new AmqpException(ReplyCode.CONNECTION_FORCED, e.fault().message())

@@ -8,6 +8,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.tls.ClientCertificate;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -17,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the logins of clients. A broker that requires none accepts the name and password that all clients begin with. */
-record AmqpLogins(ClientLogins logins) {
+public record AmqpLogins(ClientLogins logins) {
     private static final String GUEST = "guest";
 
     /** The mechanism for clients that have shown a certificate. */
@@ -62,17 +63,27 @@ record AmqpLogins(ClientLogins logins) {
         }
     }
 
-    private CompletableFuture<Caller> check(SaslCredentials login, InetAddress address, String mechanism) {
-        if (!logins.isRequired()
-                && login.name().equals(GUEST)
-                && login.password().equals(GUEST)) {
+    /** Returns the name with which a client has logged in, by the user of its caller. */
+    public static String shownUser(String user) {
+        return user.isEmpty() ? GUEST : user;
+    }
+
+    /** Checks a password or a token. The future fails with UNAUTHENTICATED or OVERLOADED. */
+    public CompletableFuture<Caller> login(String name, String password, InetAddress address) {
+        if (!logins.isRequired() && name.equals(GUEST) && password.equals(GUEST)) {
             logins.missing(address);
             return CompletableFuture.completedFuture(Caller.anonymous(address.getHostAddress()));
         }
-        if (!logins.isPossible()) {
-            return CompletableFuture.failedFuture(refused(mechanism));
-        }
-        return logins.login(login.name(), login.password(), address).handle((caller, failure) -> {
+        return logins.isPossible()
+                ? logins.login(name, password, address)
+                : CompletableFuture.failedFuture(Faults.failed(
+                        ErrorCode.UNAUTHENTICATED,
+                        "",
+                        "An unsecured broker accepts only the user guest with the password guest."));
+    }
+
+    private CompletableFuture<Caller> check(SaslCredentials login, InetAddress address, String mechanism) {
+        return login(login.name(), login.password(), address).handle((caller, failure) -> {
             if (failure == null) {
                 return caller;
             }

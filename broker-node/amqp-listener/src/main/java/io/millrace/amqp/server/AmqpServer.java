@@ -1,6 +1,7 @@
 package io.millrace.amqp.server;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.manage.Clients;
 import io.millrace.broker.net.ClientPort;
 import io.millrace.broker.net.ConnectionLimit;
 import io.netty.bootstrap.ServerBootstrap;
@@ -75,6 +76,11 @@ public final class AmqpServer implements AutoCloseable {
         } catch (IOException e) {
             return -1;
         }
+    }
+
+    /** Returns the connections for management tools. */
+    public Clients.Source clients(int broker) {
+        return new ListedConnections(broker, port.connections());
     }
 
     public int connections() {

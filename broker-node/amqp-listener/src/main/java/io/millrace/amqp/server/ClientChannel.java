@@ -1,6 +1,7 @@
 package io.millrace.amqp.server;
 
 import io.millrace.amqp.consume.ChannelDeliveries;
+import io.millrace.amqp.consume.ChannelStatus;
 import io.millrace.amqp.consume.HeldMessages;
 import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.wire.AmqpException;
@@ -10,6 +11,8 @@ import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.management.ClientConnection;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -112,6 +115,28 @@ final class ClientChannel {
 
     ChannelDeliveries deliveries() {
         return deliveries;
+    }
+
+    ClientConnection.Channel describe() {
+        ChannelStatus status = deliveries.status();
+        List<ClientConnection.Consumer> consumers = status.consumers().stream()
+                .map(one -> new ClientConnection.Consumer(
+                        one.tag(),
+                        one.queue().name(),
+                        one.isAcked(),
+                        one.isExclusive(),
+                        one.prefetch(),
+                        one.priority()))
+                .toList();
+        return new ClientConnection.Channel(
+                number,
+                status.prefetch(),
+                status.globalPrefetch(),
+                status.unacked(),
+                publishes.unconfirmed(),
+                publishes.isConfirming(),
+                publishes.isTransactional(),
+                consumers);
     }
 
     /** Whether a message of the client waits for memory, or to be stored. */

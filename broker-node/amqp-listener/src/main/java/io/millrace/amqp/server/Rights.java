@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * The rights that methods need. They are those of RabbitMQ: an exchange counts as a topic. Only the default exchange has
  * none of its own, since it leads to the queue that a message names. Pure.
  */
-final class Rights {
+public final class Rights {
     private static final String DEAD_LETTER_EXCHANGE = "x-dead-letter-exchange";
     private static final String DEAD_LETTER_KEY = "x-dead-letter-routing-key";
     private static final String ALTERNATE_EXCHANGE = "alternate-exchange";
@@ -34,14 +34,14 @@ final class Rights {
     private Rights() {}
 
     /** What a client does with a queue or an exchange. */
-    record Right(Operation operation, Resource resource) {}
+    public record Right(Operation operation, Resource resource) {}
 
     /**
      * Returns the rights for a method. The first is that on what the method changes.
      *
      * @param named returns the queue that a name refers to
      */
-    static List<Right> of(ClientMethod method, UnaryOperator<String> named) {
+    public static List<Right> of(ClientMethod method, UnaryOperator<String> named) {
         if (method instanceof ClientMethod.QueueDeclare declare) {
             return declare.passive() ? List.of(queue(Operation.DESCRIBE, named.apply(declare.queue()))) : of(declare);
         } else if (method instanceof ClientMethod.QueueDelete delete) {
@@ -91,7 +91,7 @@ final class Rights {
      * Returns the further rights for a declaration that creates its queue or exchange. Dead letters and an alternate
      * exchange take messages out of it, as a binding does. A declaration of what exists moves nothing.
      */
-    static List<Right> ofCreation(ClientMethod method) {
+    public static List<Right> ofCreation(ClientMethod method) {
         if (method instanceof ClientMethod.QueueDeclare declare
                 && declare.arguments().containsKey(DEAD_LETTER_EXCHANGE)) {
             return List.of(queue(Operation.READ, name(declare)));
@@ -109,7 +109,7 @@ final class Rights {
      *
      * @param named returns the queue that a name refers to
      */
-    static <T> CompletableFuture<T> audited(
+    public static <T> CompletableFuture<T> audited(
             Caller caller,
             ClientMethod method,
             UnaryOperator<String> named,
@@ -162,7 +162,7 @@ final class Rights {
                         : new Right(Operation.WRITE, Resource.EVERY_QUEUE));
     }
 
-    static List<Right> ofRoutes(Collection<String> queues) {
+    public static List<Right> ofRoutes(Collection<String> queues) {
         return queues.stream().map(queue -> queue(Operation.WRITE, queue)).toList();
     }
 
@@ -179,7 +179,7 @@ final class Rights {
      *
      * @throws AmqpException ACCESS_REFUSED, with the text of RabbitMQ
      */
-    static void check(Caller caller, List<Right> rights) {
+    public static void check(Caller caller, List<Right> rights) {
         for (Right right : rights) {
             var unused = change(caller, right);
         }

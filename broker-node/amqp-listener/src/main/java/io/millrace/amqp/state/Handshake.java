@@ -4,6 +4,8 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
+import io.millrace.broker.manage.DefinitionFormat;
+import io.millrace.management.ClientConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -13,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The begin of a connection: login, limits, virtual host. */
 public final class Handshake {
-
-    /** 4.0 and newer would promise that there is no prefetch for a whole channel. */
-    private static final String VERSION = "3.13.0";
 
     private static final int MAX_CHANNELS = 2_047;
     private static final int MIN_FRAME = 4_096;
@@ -29,6 +28,7 @@ public final class Handshake {
             "basic.nack",
             "direct_reply_to",
             "consumer_cancel_notify",
+            "consumer_priorities",
             "connection.blocked",
             "authentication_failure_close",
             "per_consumer_qos");
@@ -40,6 +40,7 @@ public final class Handshake {
     private boolean takesCancels;
     private boolean takesRefusals;
     private boolean takesBlocks;
+    private Map<String, String> clientProperties = Map.of();
 
     private enum Step {
         LOGIN,
@@ -59,7 +60,7 @@ public final class Handshake {
         Map<String, Object> properties = new TreeMap<>();
         properties.put("capabilities", capabilities);
         properties.put("product", product);
-        properties.put("version", VERSION);
+        properties.put("version", DefinitionFormat.RABBITMQ_VERSION);
         properties.put("platform", "Java");
         properties.put("information", "Millrace, a broker that is compatible with RabbitMQ clients.");
         return ServerMethod.start(properties, mechanisms);
@@ -97,6 +98,7 @@ public final class Handshake {
         if (step != Step.LOGIN) {
             throw new AmqpException(ReplyCode.COMMAND_INVALID, "unexpected method during connection negotiation");
         }
+        clientProperties = ClientConnection.retained(begun.properties());
         Object announced = begun.properties().get("capabilities");
         if (announced instanceof Map<?, ?> capabilities) {
             takesCancels = Boolean.TRUE.equals(capabilities.get("consumer_cancel_notify"));
@@ -133,6 +135,10 @@ public final class Handshake {
         return new AmqpException(
                 ReplyCode.NOT_ALLOWED,
                 "negotiated " + what + " = " + wanted + " is outside the allowed range; the maximum is " + most);
+    }
+
+    public Map<String, String> clientProperties() {
+        return clientProperties;
     }
 
     public int channels() {

@@ -11,6 +11,7 @@ import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.management.MessageRequest;
 import io.millrace.record.LogRecord;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -266,8 +267,7 @@ final class ChannelDeliveriesTest {
                 host.loop(),
                 host::nanos,
                 DeliveryWindow.UNLIMITED,
-                new Credit(3, 100),
-                BatchGet.Outcome.REQUEUE);
+                new MessageRequest(QUEUE.name(), 3, MessageRequest.Settlement.REQUEUE, 100));
         reconnect();
         deliver(host.stream(), 0, 2);
         host.stream().pulled(5);

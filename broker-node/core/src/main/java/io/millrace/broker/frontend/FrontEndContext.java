@@ -3,8 +3,10 @@ package io.millrace.broker.frontend;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.ops.Readiness;
 import io.millrace.broker.tls.BrokerTls;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -28,6 +30,8 @@ public record FrontEndContext(
         @Nullable Forwarding forwarding,
         Metrics metrics,
         BrokerTls tls,
+        PendingLogins pendingLogins,
+        Readiness readiness,
         Function<String, ConnectionLimit> connectionLimits,
         Executor calls,
         Executor reads,

@@ -3,6 +3,7 @@ package io.millrace.broker.http;
 import io.millrace.broker.admission.Upload;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
+import io.netty.buffer.ByteBufUtil;
 import java.io.InputStreamReader;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,10 @@ public final class HttpBody implements AutoCloseable {
     /** Returns the body as UTF-8 text, from its start. */
     public Reader text() {
         return new InputStreamReader(new ByteBufInputStream(bytes.duplicate()), StandardCharsets.UTF_8);
+    }
+
+    public byte[] toArray() {
+        return ByteBufUtil.getBytes(bytes);
     }
 
     /** Idempotent. */

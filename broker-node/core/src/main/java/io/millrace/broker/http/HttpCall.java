@@ -69,6 +69,11 @@ public final class HttpCall {
         return request.method().name();
     }
 
+    /** Returns the path and the query as they were sent. */
+    public String target() {
+        return request.uri();
+    }
+
     /** Decoded, without the query; empty: it is none. */
     public String path() {
         try {

@@ -11,7 +11,6 @@ import io.millrace.management.DefinitionsScope;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ImportReport;
 import io.millrace.management.QueueDefinition;
-import java.io.ByteArrayOutputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +25,11 @@ public record Definitions(Messaging messaging, NamespaceAdmin namespaces) {
 
     /** Returns what the caller may describe as JSON, without built-in exchanges and without exclusive and native queues. */
     public byte[] export(Caller caller, DefinitionsScope scope) {
+        return JsonValues.print(document(caller, scope), Integer.MAX_VALUE).toByteArray();
+    }
+
+    /** Returns the same as a value for {@link JsonValues#print}. */
+    public Map<String, Object> document(Caller caller, DefinitionsScope scope) {
         List<Namespace> exported = scope == DefinitionsScope.CLUSTER
                 ? namespaces.list(caller).stream()
                         .map(NamespaceAdmin.Summary::namespace)
@@ -50,9 +54,7 @@ public record Definitions(Messaging messaging, NamespaceAdmin namespaces) {
         file.put("exchanges", section(callers, scope, this::exchanges, DefinitionFormat::of));
         file.put("queues", section(callers, scope, this::queues, DefinitionFormat::of));
         file.put("bindings", section(callers, scope, this::bindings, DefinitionFormat::of));
-        ByteArrayOutputStream json = new ByteArrayOutputStream();
-        JsonValues.print(file, json);
-        return json.toByteArray();
+        return file;
     }
 
     /** Returns items whose JSON objects exist only while they are printed. */

@@ -9,7 +9,6 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.google.protobuf.ByteString;
 import io.millrace.common.Faults;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -98,32 +97,41 @@ public final class JsonValues {
 
     /** Returns a value as JSON. The fields of objects are sorted by name, so equal values have the same text. */
     public static String print(@Nullable Object value) {
-        ByteString.Output out = ByteString.newOutput();
-        print(value, out);
-        return out.toByteString().toStringUtf8();
+        return print(value, Integer.MAX_VALUE).toStringUtf8();
     }
 
-    /** Writes the same to a buffer. An {@link Iterable} is an array, and may create its elements on demand. */
-    public static void print(@Nullable Object value, OutputStream buffer) {
+    /**
+     * Returns the same in UTF-8. An {@link Iterable} is an array, and may create its elements on demand. Fails with
+     * INVALID_REQUEST if the text exceeds a size.
+     */
+    public static ByteString print(@Nullable Object value, int maxBytes) {
+        ByteString.Output buffer = ByteString.newOutput();
         try (JsonGenerator json = FACTORY.createGenerator(buffer)) {
-            write(json, value);
+            write(json, value, () -> {
+                if (buffer.size() > maxBytes) {
+                    throw Faults.invalid(
+                            "", "The response exceeds " + maxBytes + " bytes. Request one page or one virtual host.");
+                }
+            });
         } catch (IOException e) {
             throw new UncheckedIOException("failed to write to an in-memory buffer", e);
         }
+        return buffer.toByteString();
     }
 
-    private static void write(JsonGenerator json, @Nullable Object value) throws IOException {
+    private static void write(JsonGenerator json, @Nullable Object value, Runnable checkSize) throws IOException {
         if (value instanceof Map<?, ?> object) {
             json.writeStartObject();
             for (Map.Entry<?, ?> field : new TreeMap<>(object).entrySet()) {
                 json.writeFieldName(field.getKey().toString());
-                write(json, field.getValue());
+                write(json, field.getValue(), checkSize);
             }
             json.writeEndObject();
         } else if (value instanceof Iterable<?> array) {
             json.writeStartArray();
             for (Object element : array) {
-                write(json, element);
+                write(json, element, checkSize);
+                checkSize.run();
             }
             json.writeEndArray();
         } else if (value instanceof Instant time) {

@@ -44,7 +44,7 @@ public final class Management {
             throw Faults.failed(
                     ErrorCode.INVALID_CONFIG,
                     Settings.AMQP_PORT.key(),
-                    "Exchanges and definitions are not available, because the AMQP listener of this broker is not running. Set amqp.port (--amqp-port).");
+                    "Exchanges and definitions are not available, because the AMQP listener of this broker is starting, or its jar is missing from lib.");
         }
         return installed;
     }

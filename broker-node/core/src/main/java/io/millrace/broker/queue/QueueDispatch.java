@@ -42,6 +42,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -220,12 +221,21 @@ public final class QueueDispatch {
      * {@link #explain}; NOT_LEADER unless this broker leads all partitions.
      */
     public CompletableFuture<QueueStats> count(Caller caller, String queue) {
+        return countOn(caller, queue, this::places);
+    }
+
+    /** Counts the messages on some partitions, which this broker leads. */
+    public CompletableFuture<QueueStats> count(Caller caller, String queue, List<Place> led) {
+        return countOn(caller, queue, topic -> led);
+    }
+
+    private CompletableFuture<QueueStats> countOn(Caller caller, String queue, Function<Topic, List<Place>> counted) {
         caller.require(Operation.DESCRIBE, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
         QueueEntry entry = entry(topic, queue);
         return thread.call(() -> {
             CompletableFuture<QueueStats> sum = CompletableFuture.completedFuture(QueueStats.NONE);
-            for (Place place : places(topic)) {
+            for (Place place : counted.apply(topic)) {
                 sum = sum.thenCombine(count(place, entry), QueueStats::plus);
             }
             return sum.thenApplyAsync(messages -> messages.plus(workerStats(entry.id())), thread::run);

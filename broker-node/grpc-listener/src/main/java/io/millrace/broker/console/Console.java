@@ -6,6 +6,7 @@ import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.http.HttpCall;
+import io.millrace.broker.http.Visitors;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.PublicMethods;
@@ -123,12 +124,7 @@ public final class Console implements Consumer<HttpCall> {
         exchange.set("Referrer-Policy", "no-referrer");
         exchange.set("Cache-Control", "no-store");
         String path = exchange.path();
-        Visitors.Visit visit = new Visitors.Visit(
-                exchange.remote().getAddress(),
-                exchange.header("Host"),
-                exchange.header("Origin"),
-                exchange.header("Sec-Fetch-Site"),
-                Visitors.PROXY_HEADERS.stream().anyMatch(name -> exchange.header(name) != null));
+        Visitors.Visit visit = Visitors.Visit.of(exchange);
         String refusal;
         if (sessions.isRequired()) {
             refusal = path.startsWith(API)

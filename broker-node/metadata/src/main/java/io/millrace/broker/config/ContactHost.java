@@ -55,7 +55,8 @@ public final class ContactHost {
         return isLoopback(config.listen().host())
                 && (config.peers().isStandalone() || isLoopback(config.peers().host()))
                 && isLoopback(config.kafka().port().hostOr(ProtocolPort.LOOPBACK))
-                && isLoopback(config.amqp().port().hostOr(ProtocolPort.LOOPBACK));
+                && isLoopback(config.amqp().port().hostOr(ProtocolPort.LOOPBACK))
+                && isLoopback(config.amqp().managementPort().hostOr(ProtocolPort.LOOPBACK));
     }
 
     /** Returns whether only this machine reaches a port on this address. */

@@ -55,6 +55,19 @@ class ProtocolPortTest {
     }
 
     @Test
+    void theManagementPortIsOptionalUnlessItIsSet() {
+        assertThat(config("amqp.port=5673", "amqp.host=0.0.0.0").amqp().managementPort())
+                .isEqualTo(new ProtocolPort("0.0.0.0", 15_672, false));
+        assertThat(config("listen.port=0", "amqp.port=5673")
+                        .amqp()
+                        .managementPort()
+                        .isWanted(Security.OFF))
+                .isFalse();
+        assertThat(ContactHost.isLocal(config("amqp.management-port=7000", "amqp.host=0.0.0.0")))
+                .isFalse();
+    }
+
+    @Test
     void givesAMemberOfAClusterNoUsualKafkaPort() {
         assertThat(port("kafka", "cluster.seeds=127.0.0.1:7072")).isEqualTo(ProtocolPort.NONE);
     }

@@ -174,6 +174,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 active.forwarding(),
                 host.metrics(),
                 host.tls(),
+                host.pendingLogins(),
+                host.readiness(),
                 host::connectionLimit,
                 built.calls(),
                 built.readers(),

@@ -1,4 +1,4 @@
-package io.millrace.broker.console;
+package io.millrace.broker.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

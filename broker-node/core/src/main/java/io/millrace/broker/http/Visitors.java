@@ -1,4 +1,4 @@
-package io.millrace.broker.console;
+package io.millrace.broker.http;
 
 import java.net.InetAddress;
 import java.util.List;
@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * Decides which requests may use the console. Where the broker requires no logins, only users on its own machine have
  * access, unless {@code http.console-hosts} is set. Pages of other sites in the users' browsers never have any. Pure.
  */
-final class Visitors {
+public final class Visitors {
     /** Headers that proxies add to forwarded requests. */
-    static final Set<String> PROXY_HEADERS =
+    private static final Set<String> PROXY_HEADERS =
             Set.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-IP", "Via");
 
     private static final Set<String> OWN_NAMES = Set.of("localhost", "127.0.0.1", "[::1]");
@@ -28,12 +28,21 @@ final class Visitors {
      * @param site the header {@code Sec-Fetch-Site}
      * @param isProxied whether the request has one of the {@link #PROXY_HEADERS}
      */
-    record Visit(
+    public record Visit(
             InetAddress address,
             @Nullable String host,
             @Nullable String origin,
             @Nullable String site,
-            boolean isProxied) {}
+            boolean isProxied) {
+        public static Visit of(HttpCall call) {
+            return new Visit(
+                    call.remote().getAddress(),
+                    call.header("Host"),
+                    call.header("Origin"),
+                    call.header("Sec-Fetch-Site"),
+                    PROXY_HEADERS.stream().anyMatch(name -> call.header(name) != null));
+        }
+    }
 
     private Visitors() {}
 
@@ -42,7 +51,7 @@ final class Visitors {
      *
      * @param isPage whether the call comes from a page of the console, whose login is a cookie
      */
-    static @Nullable String refusalOfCall(Visit visit, boolean isSecured, boolean isPage) {
+    public static @Nullable String refusalOfCall(Visit visit, boolean isSecured, boolean isPage) {
         if (!isSecured) {
             return "This broker requires HTTPS.\n";
         }
@@ -59,7 +68,7 @@ final class Visitors {
      *
      * @param hosts the setting {@code http.console-hosts}
      */
-    static @Nullable String refusal(Visit visit, int port, List<String> hosts) {
+    public static @Nullable String refusal(Visit visit, int port, List<String> hosts) {
         if (hosts.isEmpty() && !visit.address().isLoopbackAddress()) {
             return "The console accepts only local connections, because authentication is disabled. From"
                     + " another machine, open an SSH tunnel and then go to http://localhost:" + port

@@ -1,0 +1,62 @@
+package io.millrace.amqp.http;
+
+import io.millrace.broker.manage.DefinitionFormat;
+import io.millrace.broker.manage.JsonFields;
+import io.millrace.broker.manage.Messaging;
+import io.millrace.common.Faults;
+import io.millrace.management.ExchangeDefinition;
+import io.millrace.management.ExchangeMessage;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.Map;
+
+/** Exchanges, and publishing. */
+record ExchangeEndpoints(Messaging messaging) {
+    void addTo(ApiRoutes routes) {
+        routes.list(
+                "exchanges",
+                request -> request.view()
+                        .list(
+                                request.collect(messaging::exchanges),
+                                each -> DefinitionFormat.of(each.namespace(), each.item())));
+        routes.get("exchanges/:vhost/:name", this::describe);
+        routes.add("PUT", "exchanges/:vhost/:name", this::declare);
+        routes.add("DELETE", "exchanges/:vhost/:name", this::delete);
+        routes.add("POST", "exchanges/:vhost/:name/publish", this::publish);
+    }
+
+    private ApiResponse describe(ApiRequest request) {
+        ExchangeDefinition exchange = messaging.exchange(request.caller(), request.exchange("name"));
+        return request.view().one(DefinitionFormat.of(request.caller().namespace(), exchange));
+    }
+
+    private ApiResponse declare(ApiRequest request) {
+        ExchangeDefinition exchange = DefinitionFormat.exchange(request.exchange("name"), request.json());
+        return ApiResponse.declared(messaging.declareExchange(request.caller(), exchange));
+    }
+
+    private ApiResponse delete(ApiRequest request) {
+        messaging.deleteExchange(
+                request.caller(), request.exchange("name"), request.query().flag("if-unused", false));
+        return ApiResponse.NO_CONTENT;
+    }
+
+    private ApiResponse publish(ApiRequest request) {
+        JsonFields json = request.json();
+        ExchangeMessage message = new ExchangeMessage(
+                request.exchange("name"), json.text("routing_key"), json.table("properties"), payload(json));
+        return ApiResponse.ok(Map.of("routed", messaging.publish(request.caller(), message)));
+    }
+
+    private static byte[] payload(JsonFields json) {
+        String payload = json.text("payload");
+        if (json.choice("payload_encoding", "string", "base64").equals("string")) {
+            return payload.getBytes(StandardCharsets.UTF_8);
+        }
+        try {
+            return Base64.getDecoder().decode(payload.replaceAll("\\s", ""));
+        } catch (IllegalArgumentException e) {
+            throw Faults.invalid("", "'payload' is not valid Base64: " + e.getMessage());
+        }
+    }
+}

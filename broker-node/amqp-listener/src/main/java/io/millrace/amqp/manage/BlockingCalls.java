@@ -1,0 +1,113 @@
+package io.millrace.amqp.manage;
+
+import io.millrace.amqp.server.Rights;
+import io.millrace.amqp.state.Handshake;
+import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.ClientMethod;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.common.Faults;
+import io.millrace.common.Futures;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.fields.Fields;
+import io.millrace.fields.MalformedFieldException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the asynchronous operations of the listener for a thread that waits, and converts their errors to faults. */
+public record BlockingCalls(Admission admission, LongSupplier nanos) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
+    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_NAME_BYTES = 255;
+
+    /** Checks the permissions for a method, runs it, and reports it to the audit log. */
+    <T> T run(Caller caller, ClientMethod method, String resource, Supplier<CompletableFuture<T>> work) {
+        CompletableFuture<T> result = CompletableFuture.completedFuture(method)
+                .thenCompose(any -> {
+                    Rights.check(caller, Rights.of(method, UnaryOperator.identity()));
+                    return Rights.audited(caller, method, UnaryOperator.identity(), work);
+                })
+                .exceptionallyCompose(
+                        failure -> CompletableFuture.failedFuture(translated(Futures.unwrap(failure), resource)));
+        return Waiting.await(result, resource, nanos.getAsLong() + TIMEOUT.toNanos(), nanos);
+    }
+
+    private static Throwable translated(Throwable failure, String resource) {
+        String message = String.valueOf(failure.getMessage());
+        if (!(failure instanceof AmqpException refusal)) {
+            return failure instanceof MalformedFieldException ? Faults.invalid(resource, message) : failure;
+        }
+        return switch (refusal.code()) {
+            case ACCESS_REFUSED -> Faults.failed(ErrorCode.NOT_AUTHORIZED, resource, message);
+            case NOT_FOUND ->
+                Faults.failed(
+                        message.startsWith("no exchange") ? ErrorCode.UNKNOWN_EXCHANGE : ErrorCode.UNKNOWN_QUEUE,
+                        resource,
+                        message);
+            case NOT_IMPLEMENTED, COMMAND_INVALID ->
+                Faults.failed(
+                        message.contains("cluster finalize") ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.INVALID_CONFIG,
+                        resource,
+                        message);
+            case INTERNAL_ERROR, CONNECTION_FORCED -> Faults.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, message);
+            default -> Faults.invalid(resource, message);
+        };
+    }
+
+    /** Waits for memory, or fails with OVERLOADED. */
+    public Grant admit(Caller caller, Lane lane, long bytes) {
+        CompletableFuture<Grant> granted = new CompletableFuture<>();
+        Grant grant = admission.admit(caller, lane, bytes, Runnable::run, granted::complete);
+        try {
+            return Waiting.await(granted, "", nanos.getAsLong() + MEMORY_TIMEOUT.toNanos(), nanos);
+        } catch (FaultException e) {
+            grant.close();
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    "",
+                    "The broker has no memory for the request now (limits.bytes-in-flight). Try again.",
+                    e);
+        }
+    }
+
+    /** Refuses a table and names that no AMQP frame could carry. */
+    static void checkEncodable(Map<String, @Nullable Object> table, String... names) {
+        Arrays.stream(names).forEach(BlockingCalls::checkName);
+        checkKeys(table);
+        if (Fields.sorted(table).length > Handshake.MAX_FRAME - 1_024) {
+            throw Faults.invalid(
+                    "", "The arguments or properties do not fit into a frame of " + Handshake.MAX_FRAME + " bytes.");
+        }
+    }
+
+    private static void checkKeys(@Nullable Object value) {
+        if (value instanceof Map<?, ?> table) {
+            table.keySet().forEach(key -> checkName(key.toString()));
+            table.values().forEach(BlockingCalls::checkKeys);
+        } else if (value instanceof List<?> array) {
+            array.forEach(BlockingCalls::checkKeys);
+        }
+    }
+
+    private static void checkName(String name) {
+        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
+        if (bytes.length > MAX_NAME_BYTES || !name.equals(new String(bytes, StandardCharsets.UTF_8))) {
+            throw Faults.invalid(
+                    "",
+                    "Names and routing keys must be valid Unicode, with at most " + MAX_NAME_BYTES
+                            + " bytes in UTF-8.");
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package io.millrace.amqp.manage;
+
+import io.millrace.amqp.consume.BatchGet;
+import io.millrace.amqp.publish.Envelope;
+import io.millrace.amqp.publish.Publisher;
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Message;
+import io.millrace.amqp.server.AmqpLogins;
+import io.millrace.amqp.server.Rights;
+import io.millrace.amqp.server.Services;
+import io.millrace.amqp.topology.AmqpExchanges;
+import io.millrace.amqp.wire.AmqpException;
+import io.millrace.amqp.wire.ClientMethod;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
+import io.millrace.broker.queue.worker.SendWindow;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.fields.ContentProperties;
+import io.millrace.fields.MalformedFieldException;
+import io.millrace.management.ExchangeMessage;
+import io.millrace.management.MessageRequest;
+import io.netty.channel.EventLoopGroup;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes and gets messages without an AMQP connection. Thread safe. */
+record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup loops) {
+    /** Owns no exclusive queue. */
+    static final UUID NO_CONNECTION = new UUID(0, 0);
+
+    boolean publish(Caller caller, ExchangeMessage message) {
+        BlockingCalls.checkEncodable(message.properties(), message.exchange(), message.routingKey());
+        String resource = "exchange/" + message.exchange();
+        if (message.body().length > services.maxBodyBytes()) {
+            throw Faults.invalid(
+                    resource,
+                    "The body is larger than " + services.maxBodyBytes() + " bytes (limits.max-batch-bytes).");
+        }
+        return calls.run(
+                caller,
+                new ClientMethod.Publish(message.exchange(), message.routingKey(), false, false),
+                resource,
+                () -> store(caller, message));
+    }
+
+    private CompletableFuture<Boolean> store(Caller caller, ExchangeMessage message) {
+        AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
+        exchanges.checkPublish(message.exchange());
+        Envelope envelope = Envelope.published(
+                exchanges,
+                message.exchange(),
+                message.routingKey(),
+                ContentProperties.encode(message.properties()),
+                AmqpLogins.shownUser(caller.user()),
+                queues -> Rights.check(caller, Rights.ofRoutes(queues)));
+        if (envelope.wantsDirectReply()) {
+            throw AmqpException.preconditionFailed("direct reply-to requires an AMQP channel");
+        }
+        if (!envelope.isRouted()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        if (services.publisher().isBlocked()) {
+            throw Faults.failed(
+                    ErrorCode.STORAGE_FULL,
+                    "",
+                    "The message was not published, because a disk is full. Try again when there is space.");
+        }
+        Grant memory = calls.admit(caller, Lane.APPEND, envelope.bytes() + message.body().length);
+        CompletableFuture<Boolean> stored = new CompletableFuture<>();
+        services.publisher().publish(envelope, message.body(), fault -> {
+            memory.close();
+            if (fault == null) {
+                stored.complete(true);
+            } else {
+                stored.completeExceptionally(
+                        Publisher.isRefusal(fault)
+                                ? Faults.invalid(fault.resource(), fault.message())
+                                : fault.asException());
+            }
+        });
+        return stored;
+    }
+
+    List<MessageRequest.Result> get(Caller caller, MessageRequest request) {
+        SendWindow window = new SendWindow(services.admission(), caller, why -> {}); // waits for no socket
+        try {
+            return calls
+                    .run(caller, new ClientMethod.Get(request.queue(), false), "queue/" + request.queue(), () -> {
+                        AmqpQueue queue = services.queues().get(caller.qualify(request.queue()), NO_CONNECTION);
+                        return BatchGet.run(
+                                queue,
+                                services.queues().leader(queue),
+                                loops.next(),
+                                services.nanos(),
+                                window,
+                                request);
+                    })
+                    .stream()
+                    .map(MessageTransfers::result)
+                    .toList();
+        } finally {
+            window.close();
+        }
+    }
+
+    private static MessageRequest.Result result(BatchGet.Got got) {
+        Message message = got.message();
+        return new MessageRequest.Result(
+                new ExchangeMessage(message.exchange(), message.routingKey(), properties(message), message.body()),
+                got.bodyBytes(),
+                got.isRedelivered(),
+                got.remaining());
+    }
+
+    private static Map<String, @Nullable Object> properties(Message message) {
+        try {
+            return new LinkedHashMap<>(ContentProperties.decode(message.properties()));
+        } catch (MalformedFieldException e) {
+            return Map.of(); // another protocol has written them, and the message may be acked already
+        }
+    }
+}

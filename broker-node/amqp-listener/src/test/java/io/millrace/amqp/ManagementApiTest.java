@@ -1,0 +1,219 @@
+package io.millrace.amqp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.TestCluster;
+import io.millrace.testing.FullStage;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The API is at broker 1 and the AMQP clients are at broker 2. Each broker leads some of the queues. */
+@FullStage
+class ManagementApiTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
+    private static TestCluster cluster;
+    private static ManagementClient api;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        cluster = TestCluster.start(directory, 3, AmqpBroker.withListener(ManagementClient.PORT));
+        cluster.awaitLeadersInPlace();
+        api = new ManagementClient(cluster.broker(1));
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private static Connection connect() throws Exception {
+        return new AmqpBroker(cluster.broker(2)).clients().newConnection("billing");
+    }
+
+    private static void awaitJson(String path, String expected) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(api.get(path)).isEqualTo(expected));
+    }
+
+    @Test
+    void listsAreFilteredSortedAndPaginated() throws Exception {
+        for (int i = 0; i < 6; i++) {
+            api.expect(201, "PUT queues/%2F/page" + i, "{}");
+            for (int n = i; n < 5; n++) {
+                api.publish(200, "page" + i, "x", "{}");
+            }
+        }
+        assertThat(api.get("queues?name=PAGE&columns=messages"))
+                .isEqualTo(
+                        "[{'messages':5},{'messages':4},{'messages':3},{'messages':2},{'messages':1},{'messages':0}]");
+        assertThat(
+                        api.get(
+                                "queues/%2f?page=2&page_size=2&use_regex=true&pagination=false&name=%5Epage%5B0-4%5D&sort=messages&columns=name,message_stats.publish"))
+                .contains(
+                        "'filtered_count':5",
+                        "'page_count':3",
+                        "'items':[{'message_stats':{'publish':3},'name':'page2'},{'message_stats':{'publish':4},'name':'page1'}]");
+        assertThat(api.get("queues?page=1&name=absent")).contains("'items':[]");
+    }
+
+    @Test
+    void messagesArePublishedInspectedAndRemoved() throws Exception {
+        api.expect(201, "PUT queues/%2F/rejected", "");
+        api.expect(
+                201,
+                "PUT queues/%2F/a%2Fb+c",
+                "{'arguments':{'x-dead-letter-exchange':'','x-dead-letter-routing-key':'rejected'}}");
+        for (String body : List.of("één", "two", "three")) {
+            assertThat(api.publish(200, "a/b+c", body, "{'headers':{'n':1}}")).isEqualTo("{'routed':true}");
+        }
+        assertThat(api.publish(200, "absent", "x", "{}")).isEqualTo("{'routed':false}");
+        assertThat(api.take(200, "a%2Fb+c", "ack_requeue_true", 9)).containsSubsequence("één", "two", "three");
+        assertThat(api.take(200, "a%2Fb+c", "ack_requeue_false", 1))
+                .contains("één", "'redelivered':true", "'headers':{'n':1}", "'message_count':2");
+        assertThat(api.take(200, "a%2Fb+c", "reject_requeue_false", 1)).contains("two");
+        awaitJson("queues/%2F/rejected?columns=messages", "{'messages':1}");
+        assertThat(api.take(200, "rejected", "ack_requeue_false", 1)).contains("two", "x-death");
+        api.expect(400, "DELETE queues/%2F/a%2Fb+c?if-empty=true", "");
+        api.expect(204, "DELETE queues/%2F/a%2Fb+c/contents", "");
+        api.expect(204, "DELETE queues/%2F/a%2Fb+c?if-empty=true", "");
+        api.expect(404, "DELETE queues/%2F/a%2Fb+c", "");
+    }
+
+    @Test
+    void aMessageThatIsTooLargeForTheResponseStaysInItsQueue() throws Exception {
+        api.expect(201, "PUT queues/%2F/large", "");
+        api.publish(200, "large", "x".repeat(3_200_000), "{}");
+        assertThat(api.take(400, "large", "ack_requeue_false", 1)).contains("truncate");
+        awaitJson("queues/%2F/large?columns=messages_ready", "{'messages_ready':1}");
+        assertThat(api.expect(
+                        200,
+                        "POST queues/%2F/large/get",
+                        "{'ackmode':'ack_requeue_false','encoding':'base64','truncate':3}"))
+                .contains("'payload':'eHh4'", "'payload_bytes':3200000");
+    }
+
+    @Test
+    void aClientOfAnotherBrokerIsListedAndClosed() throws Exception {
+        Connection connection = connect();
+        Channel channel = connection.createChannel();
+        channel.queueDeclare("held", true, false, false, null);
+        channel.basicQos(1);
+        channel.basicConsume("held", false, "worker", (tag, message) -> {}, tag -> {});
+        api.publish(200, "held", "1", "{}");
+        api.publish(200, "held", "2", "{}");
+        awaitJson(
+                "channels?columns=node,messages_unacknowledged",
+                "[{'messages_unacknowledged':1,'node':'millrace@broker-2'}]");
+        assertThat(api.get("queues/%2F/held"))
+                .contains(
+                        "'consumers':1",
+                        "'messages_ready':1",
+                        "'messages_unacknowledged':1",
+                        "'consumer_tag':'worker'");
+        assertThat(api.get("connections")).contains("'user_provided_name':'billing'");
+        String name = api.get("connections?columns=name").replaceAll(".*':'|'}]", "");
+        String path =
+                "connections/" + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+        api.expect(204, "DELETE " + path, "", "X-Reason", "maintenance");
+        await().atMost(TIMEOUT).until(() -> !connection.isOpen());
+        assertThat(connection.getCloseReason()).hasMessageContaining("CONNECTION_FORCED - maintenance");
+        api.expect(404, "GET " + path, "");
+        awaitJson("queues/%2F/held?columns=messages_ready", "{'messages_ready':2}");
+    }
+
+    @Test
+    void aClientsBindingIsDeletedByItsLocation() throws Exception {
+        try (Connection connection = connect()) {
+            Channel channel = connection.createChannel();
+            channel.queueDeclare("bound", true, false, false, null);
+            channel.queueBind("bound", "amq.headers", "a.#", Map.of("size", 1));
+        }
+        String path = "bindings/%2F/e/amq.headers/q/bound";
+        api.expect(201, "POST " + path, "{'routing_key':'a.#','arguments':{'size':1}}");
+        String key = api.get(path + "?columns=properties_key").replaceAll(".*':'|'}]", "");
+        api.expect(204, "DELETE " + path + "/" + key.replace("%", "%25"), "");
+        assertThat(api.get("queues/%2F/bound/bindings?columns=source")).isEqualTo("[{'source':''}]");
+    }
+
+    @Test
+    void anImportAppliesPoliciesAndListsWhatItSkips() throws Exception {
+        String file = """
+                {'users':[{'name':'ann','password_hash':'secret'}], 'vhosts':[{'name':'shop'}],
+                 'policies':[
+                  {'vhost':'/','name':'low','pattern':'.*','definition':{'expires':5}},
+                  {'vhost':'/','name':'high','pattern':'^ord','priority':1,
+                   'definition':{'max-length':7,'message-ttl':9000,'ha-mode':'all'}}],
+                 'exchanges':[{'vhost':'shop','name':'events','type':'topic'}],
+                 'queues':[{'vhost':'/','name':'orders','arguments':{'x-message-ttl':8000}},
+                  {'vhost':'shop','name':'orders'}, {'vhost':'shop','name':'log','arguments':{'x-queue-type':'stream'}}],
+                 'bindings':[{'vhost':'shop','source':'events','destination':'orders','destination_type':'queue'},
+                  {'vhost':'shop','source':'events','destination':'log','destination_type':'queue'}]}
+                """;
+        String report = api.expect(200, "POST definitions", file);
+        assertThat(report)
+                .contains(
+                        "{'bindings':1,'exchanges':1,'queues':2,'vhosts':1}",
+                        "'ann'",
+                        "'low'",
+                        "ha-mode",
+                        "'log'",
+                        "events -> log")
+                .doesNotContain("secret");
+        assertThat(api.expect(200, "POST definitions", file)).isEqualTo(report);
+        assertThat(api.get("queues?name=orders&columns=arguments"))
+                .isEqualTo("[{'arguments':{'x-max-length':7,'x-message-ttl':8000}},{'arguments':{}}]");
+        try (Connection connection = connect()) { // the application knows nothing of the policy
+            connection.createChannel().queueDeclare("orders", true, false, false, Map.of("x-message-ttl", 8000));
+        }
+        assertThat(api.expect(400, "POST definitions", file.replace(":7", ":6")))
+                .contains("x-max-length");
+
+        String exported = api.get("definitions/shop");
+        api.expect(201, "PUT vhosts/copy", "");
+        api.expect(200, "POST definitions/copy", exported);
+        assertThat(api.get("definitions/copy")).contains("'source':'events'").isEqualTo(exported);
+        api.expect(200, "POST definitions", api.get("definitions"));
+    }
+
+    @Test
+    void invalidRequestsChangeNothing() throws Exception {
+        for (String body : List.of(
+                "{", "[]", "{} {}", "{'durable':3}", "{'arguments':{'x-max-length':'a'}}", "{'a':" + "[".repeat(999))) {
+            api.expect(400, "PUT queues/%2F/invalid", body);
+        }
+        api.expect(400, "POST definitions", "{'queues':[{'name':'invalid'},{}]}");
+        api.expect(403, "PUT queues/%2F/invalid", "{}", "Origin", "http://example.org");
+        api.as("guest:wrong").expect(401, "PUT queues/%2F/invalid", "{}");
+        api.expect(404, "GET queues/%2F/invalid", "");
+        api.expect(404, "GET queues/absent", "");
+        api.expect(404, "POST bindings/%2F/e/absent/e/amq.topic", "");
+        api.expect(405, "DELETE queues/%2F", "");
+        api.expect(400, "PUT exchanges/%2F/" + "x".repeat(256), "");
+        api.expect(400, "PUT exchanges/%2F/invalid", "{'type':'odd'}");
+        api.expect(400, "GET queues?page=0", "");
+        api.publish(400, "any", "x", "{'priority':256}");
+        api.publish(400, "any", "x", "{'user_id':'ann'}");
+    }
+
+    @Test
+    void monitorsSeeTheCluster() throws Exception {
+        assertThat(api.get("overview"))
+                .contains("'rabbitmq_version':'3.13.0'", "'disable_stats':false", "'queue_totals':{'messages':");
+        awaitJson("nodes?columns=running", "[{'running':true},{'running':true},{'running':true}]");
+        for (String check :
+                List.of("alarms", "virtual-hosts", "node-is-quorum-critical", "protocol-listener/amqp091")) {
+            awaitJson("health/checks/" + check, "{'status':'ok'}");
+        }
+        api.expect(503, "GET health/checks/protocol-listener/mqtt", "");
+    }
+}

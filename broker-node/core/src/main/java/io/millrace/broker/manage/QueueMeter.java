@@ -1,0 +1,211 @@
+package io.millrace.broker.manage;
+
+import com.google.common.collect.Lists;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.internal.v1.MeasureQueuesRequest;
+import io.millrace.internal.v1.MeasureQueuesResponse;
+import io.millrace.internal.v1.MeasuredQueue;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.management.QueueStatistics;
+import io.millrace.management.wire.DefinitionWire;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Collects the counts and rates of queues from their leaders, and samples those that this broker leads. Thread safe. */
+public final class QueueMeter {
+    /** The interval in which {@link #sample} is called. */
+    public static final Duration INTERVAL = Duration.ofSeconds(5);
+
+    private static final int QUEUES_PER_CALL = 500;
+
+    /** A stalled queue is left out this long before the deadline, so that the others are still reported. */
+    private static final long MARGIN_NANOS = Duration.ofSeconds(1).toNanos();
+
+    private final Partitions partitions;
+    private final QueueDispatch dispatch;
+    private final BrokerSurvey brokers;
+    private final Map<UUID, RateSample> samples = new ConcurrentHashMap<>();
+    private final AtomicBoolean isSampling = new AtomicBoolean();
+
+    public QueueMeter(Partitions partitions, QueueDispatch dispatch, BrokerSurvey brokers) {
+        this.partitions = partitions;
+        this.dispatch = dispatch;
+        this.brokers = brokers;
+        brokers.leaders().handlers().register(PeerServiceGrpc.getMeasureQueuesMethod(), this::measureHere);
+    }
+
+    /** As {@link Messaging#statistics}. */
+    public Map<String, QueueStatistics> statistics(Caller caller, List<String> names) {
+        List<Named> queues = find(caller.namespace(), names)
+                .filter(queue -> caller.may(
+                        Operation.DESCRIBE, Resource.queue(queue.queue().name())))
+                .toList();
+        Map<String, List<MeasuredQueue>> parts =
+                brokers.ask(broker -> measureAt(broker, caller.namespace(), queues)).values().stream()
+                        .collect(Collectors.groupingBy(MeasuredQueue::getQueue));
+        Map<String, QueueStatistics> complete = new HashMap<>();
+        for (Named queue : queues) {
+            List<MeasuredQueue> own = parts.getOrDefault(queue.queue().name(), List.of());
+            if (own.stream().mapToInt(MeasuredQueue::getPartitions).sum()
+                    == queue.topic().partitions().size()) {
+                own.forEach(part -> complete.merge(
+                        part.getQueue(), DefinitionWire.decode(part.getStatistics()), QueueMeter::combine));
+            }
+        }
+        return complete;
+    }
+
+    /** A worker is connected to the leaders of all partitions, and must count once. */
+    private static QueueStatistics combine(QueueStatistics first, QueueStatistics second) {
+        QueueStatistics sum = first.plus(second);
+        return new QueueStatistics(
+                sum.leader(),
+                sum.ready(),
+                sum.unacked(),
+                Math.max(first.consumers(), second.consumers()),
+                sum.published(),
+                sum.delivered(),
+                sum.redelivered(),
+                sum.acked());
+    }
+
+    private Stream<Named> find(Namespace namespace, List<String> names) {
+        return names.stream().distinct().flatMap(name -> {
+            Topic topic = partitions.image().queueTopic(namespace.qualify(name));
+            QueueEntry entry = topic == null ? null : topic.queues().get(name);
+            return topic == null || entry == null ? Stream.empty() : Stream.of(new Named(topic, entry));
+        });
+    }
+
+    private int leader(Topic topic, int number) {
+        return partitions.leader(Partitions.shardOf(topic, number)).broker();
+    }
+
+    private List<MeasuredQueue> measureAt(int broker, Namespace namespace, List<Named> queues) {
+        List<String> led = queues.stream()
+                .filter(queue -> numbers(queue.topic()).anyMatch(number -> leader(queue.topic(), number) == broker))
+                .map(queue -> queue.queue().name())
+                .toList();
+        List<MeasuredQueue> measured = new ArrayList<>();
+        for (List<String> some : Lists.partition(led, QUEUES_PER_CALL)) {
+            MeasureQueuesRequest request = MeasureQueuesRequest.newBuilder()
+                    .setNamespace(namespace.name())
+                    .addAllQueues(some)
+                    .build();
+            measured.addAll(brokers.leaders()
+                    .callBroker(broker, PeerServiceGrpc.getMeasureQueuesMethod(), request, brokers.deadlineNanos())
+                    .getQueuesList());
+        }
+        return measured;
+    }
+
+    private MeasureQueuesResponse measureHere(MeasureQueuesRequest request, long deadlineNanos) {
+        List<Named> queues = find(new Namespace(request.getNamespace()), request.getQueuesList())
+                .toList();
+        return MeasureQueuesResponse.newBuilder()
+                .addAllQueues(measure(queues, deadlineNanos - MARGIN_NANOS))
+                .build();
+    }
+
+    /** Leaves out the queues that cannot be counted. */
+    private List<MeasuredQueue> measure(List<Named> queues, long deadlineNanos) {
+        return ItemResult.each(queues, this::count).stream()
+                .map(started -> started.then(count -> Waiting.await(count, "queue", deadlineNanos, brokers.nanos())))
+                .filter(result -> result.fault() == null)
+                .map(ItemResult::get)
+                .toList();
+    }
+
+    private CompletableFuture<MeasuredQueue> count(Named queue) {
+        List<Place> places = ledHere(queue.topic());
+        long published = published(places);
+        return dispatch.count(
+                        Caller.BROKER.in(queue.topic().namespace()),
+                        queue.queue().name(),
+                        places)
+                .thenApply(counts -> {
+                    RateSample now = RateSample.of(
+                            brokers.nanos().getAsLong(), places.size(), leader(queue.topic(), 0), published, counts);
+                    QueueStatistics statistics =
+                            now.withRatesOf(samples.merge(queue.queue().id(), now, RateSample::next));
+                    return MeasuredQueue.newBuilder()
+                            .setQueue(queue.queue().name())
+                            .setPartitions(places.size())
+                            .setStatistics(DefinitionWire.encode(statistics))
+                            .build();
+                });
+    }
+
+    private static IntStream numbers(Topic topic) {
+        return IntStream.range(0, topic.partitions().size());
+    }
+
+    private List<Place> ledHere(Topic topic) {
+        return numbers(topic)
+                .filter(number -> partitions.routes().elsewhere(Partitions.shardOf(topic, number), "") == null)
+                .mapToObj(number -> partitions.place(topic, number))
+                .toList();
+    }
+
+    private static long published(List<Place> places) {
+        return places.stream().mapToLong(place -> place.status().logEnd()).sum();
+    }
+
+    /** Samples the queues that have new messages, or had traffic at their last sample. Blocks. */
+    public void sample() {
+        if (isSampling.compareAndSet(false, true)) {
+            try {
+                Lists.partition(activeQueues(), QUEUES_PER_CALL)
+                        .forEach(some -> measure(some, brokers.deadlineNanos()));
+            } finally {
+                isSampling.set(false);
+            }
+        }
+    }
+
+    private List<Named> activeQueues() {
+        List<Named> active = new ArrayList<>();
+        Set<UUID> written = new HashSet<>();
+        for (Topic topic : partitions.image().topics().withQueues()) {
+            ItemResult<Long> published = ItemResult.attempt(() -> published(ledHere(topic)));
+            if (published.fault() != null || published.get() == 0) {
+                continue;
+            }
+            for (QueueEntry queue : topic.queues().values()) {
+                written.add(queue.id());
+                RateSample last = samples.get(queue.id());
+                if (last == null || last.isActive(published.get())) {
+                    active.add(new Named(topic, queue));
+                } else {
+                    samples.replace(
+                            queue.id(), last, last.idleAt(brokers.nanos().getAsLong()));
+                }
+            }
+        }
+        samples.keySet().retainAll(written);
+        return active;
+    }
+}
