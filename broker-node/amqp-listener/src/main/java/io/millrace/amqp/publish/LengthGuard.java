@@ -1,5 +1,6 @@
 package io.millrace.amqp.publish;
 
+import com.google.common.collect.Lists;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.QueueRouter;
 import io.millrace.broker.metadata.routing.Waiting;
@@ -73,16 +74,28 @@ final class LengthGuard {
         var unused = CompletableFuture.completedFuture(queue)
                 .thenApplyAsync(router::status, calls)
                 .whenComplete((status, failure) -> loop.execute(() -> {
-                    if (failure == null && !isSecond && room(some, status).cardinality() < some.size()) {
-                        lookAgain(some);
-                    } else if (failure == null) {
-                        pass(some, room(some, status));
+                    if (failure == null) {
+                        decide(some, status, isSecond);
                     } else {
                         Fault fault = Waiting.faultOf(failure, queue.name());
                         some.forEach(waiter -> waiter.answer().accept(fault));
                         end();
                     }
                 }));
+    }
+
+    private void decide(List<Waiter> some, QueueStats status, boolean isSecond) {
+        BitSet fitting = room(some, status);
+        int first = fitting.nextClearBit(0);
+        if (first > 0 && status.consumers() > 0) {
+            // Consumers may take these at once, and so make room for the rest.
+            Lists.reverse(some.subList(first, some.size())).forEach(waiting::addFirst);
+            pass(some.subList(0, first), fitting);
+        } else if (first < some.size() && !isSecond) {
+            lookAgain(some);
+        } else {
+            pass(some, fitting);
+        }
     }
 
     private void lookAgain(List<Waiter> some) {

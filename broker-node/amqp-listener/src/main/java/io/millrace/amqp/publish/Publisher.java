@@ -47,6 +47,7 @@ public final class Publisher {
     private final Admission batchMemory;
 
     private final ReplyRoutes replies;
+    private final DelayedTargets delayedTargets;
     private final FullQueues full = new FullQueues();
     private final Map<UUID, BatchSender> senders = new ConcurrentHashMap<>();
     private final Map<UUID, LengthGuard> guards = new ConcurrentHashMap<>();
@@ -61,6 +62,7 @@ public final class Publisher {
         this.router = router;
         this.loops = loops;
         this.calls = context.calls();
+        this.delayedTargets = new DelayedTargets(core.metadata(), calls);
         this.clock = clock;
         this.nanos = context.nanos();
         this.replies = new ReplyRoutes(core.partitions()::image, context);
@@ -145,7 +147,13 @@ public final class Publisher {
             // A deleted queue has dropped its messages.
             stored.accept(fault == null || router.exists(queue) ? fault : null);
         };
-        if (queue.declared().refusesSurplus()) {
+        if (target.isDelayed()) {
+            // The message is not in the queue before it is due, so a full queue does not refuse it.
+            sender.add(
+                    message.body(),
+                    envelope.recordHeaders(message, target),
+                    fault -> delayedTargets.afterIndexing(queue, () -> outcome.accept(fault)));
+        } else if (queue.declared().refusesSurplus()) {
             guards.computeIfAbsent(topic, id -> new LengthGuard(queue, router, loops.next(), calls))
                     .add(
                             message.body().length,

@@ -142,7 +142,7 @@ final class KnownRecords {
 
     /** Removes a leased record that is done or dead. */
     void done(Job job) {
-        rows.remove(job.offset());
+        forgotten(job.offset());
         backlog.done(job);
     }
 

@@ -170,7 +170,7 @@ final class LogScan {
      */
     private boolean defer(long offset, MessageTerms terms, @Nullable LogRecord record) {
         if (terms.dueMicros() == 0) {
-            return offset >= startHorizon && known.backlog().index().defer(IndexReader.entry(offset, terms, record));
+            return offset >= notes.horizon() && known.backlog().index().defer(IndexReader.entry(offset, terms, record));
         }
         boolean isFull = known.backlog().size() >= StrictQueues.FULL_LOOK_AHEAD;
         if (isFull) {

@@ -59,6 +59,20 @@ public record QueueEntry(UUID id, String name, State state, boolean atStart, Set
         public static final Settings DEFAULT =
                 new Settings(60_000, 20, true, Backoff.EXPONENTIAL, 1_000, 60_000, false, 1_000, QueueLimits.NONE, "");
 
+        public Settings withLookAhead(int next) {
+            return new Settings(
+                    leaseMillis,
+                    maxFailures,
+                    keyed,
+                    backoff,
+                    retryDelayMillis,
+                    maxRetryDelayMillis,
+                    paused,
+                    next,
+                    limits,
+                    deadLetterTopic);
+        }
+
         /** Returns the delay after this number of failures, which is at least one. */
         public long retryDelayMillis(int failures) {
             long delay = switch (backoff) {
