@@ -68,6 +68,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
@@ -114,6 +115,7 @@ public final class Shard implements AutoCloseable {
 
     private volatile @Nullable ShardClock clock;
     private volatile @Nullable ShardWriter writer;
+    private volatile @Nullable Consumer<WriteRequest> writes;
     private volatile @Nullable ReplicatedLog<EntryResult> replicatedLog;
 
     /**
@@ -172,9 +174,7 @@ public final class Shard implements AutoCloseable {
 
     /** Starts serving over a log that drives this shard's machine. The shard closes the log. Called once. */
     public void start(ReplicatedLog<EntryResult> driven) {
-        if (writer != null) {
-            throw new IllegalStateException(resource() + " was already started");
-        }
+        checkNotStarted();
         long startMicros = TimeUnit.MILLISECONDS.toMicros(time.millis());
         ShardClock running = new ShardClock(machine.timeMicros(), startMicros, time::nanos);
         ShardWriter started = new ShardWriter(id, config, machine, index, driven, running, nanoTime, listener);
@@ -182,6 +182,7 @@ public final class Shard implements AutoCloseable {
         replicatedLog = driven;
         files.start(driven);
         writer = started;
+        writes = started::submit;
         machine.listenWith(new ShardMachine.Events() {
             @Override
             public void leadershipChanged() {
@@ -200,6 +201,22 @@ public final class Shard implements AutoCloseable {
             }
         });
         started.start();
+    }
+
+    /**
+     * Starts serving without a thread or a replicated log, as a simulation needs. The caller receives each write,
+     * applies entries to the {@link #machine}, and completes the write.
+     */
+    public void start(ShardClock running, Consumer<WriteRequest> receiver) {
+        checkNotStarted();
+        clock = running;
+        writes = receiver;
+    }
+
+    private void checkNotStarted() {
+        if (writes != null) {
+            throw new IllegalStateException(resource() + " was already started");
+        }
     }
 
     /** Returns the current T; before the start, that of the last entry. */
@@ -407,14 +424,14 @@ public final class Shard implements AutoCloseable {
     }
 
     private void submit(WriteRequest request) {
-        ShardWriter started = writer;
+        Consumer<WriteRequest> started = writes;
         Fault fault = unavailable.get();
         if (fault != null) {
             request.fail(fault);
         } else if (started == null) {
             request.fail(Fault.of(ErrorCode.SHARD_UNAVAILABLE, resource(), "the shard is starting"));
         } else {
-            started.submit(request);
+            started.accept(request);
         }
     }
 
