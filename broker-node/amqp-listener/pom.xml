@@ -42,7 +42,7 @@
 
   <profiles>
     <profile>
-      <!-- The server's test broker. A build without tests creates no test jars, so it must not depend on them. -->
+      <!-- Test doubles of other modules. A build without tests creates no test jars, so it must not depend on them. -->
       <id>test-doubles</id>
       <activation>
         <property>
@@ -53,6 +53,13 @@
         <dependency>
           <groupId>io.millrace</groupId>
           <artifactId>millrace-broker-node</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.millrace</groupId>
+          <artifactId>millrace-log-storage</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>

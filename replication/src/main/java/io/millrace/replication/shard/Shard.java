@@ -116,6 +116,7 @@ public final class Shard implements AutoCloseable {
     private volatile @Nullable ShardClock clock;
     private volatile @Nullable ShardWriter writer;
     private volatile @Nullable Consumer<WriteRequest> writes;
+    private volatile @Nullable AttachedCommands attachments;
     private volatile @Nullable ReplicatedLog<EntryResult> replicatedLog;
 
     /**
@@ -182,6 +183,7 @@ public final class Shard implements AutoCloseable {
         replicatedLog = driven;
         files.start(driven);
         writer = started;
+        attachments = started.attachments();
         writes = started::submit;
         machine.listenWith(new ShardMachine.Events() {
             @Override
@@ -207,9 +209,10 @@ public final class Shard implements AutoCloseable {
      * Starts serving without a thread or a replicated log, as a simulation needs. The caller receives each write,
      * applies entries to the {@link #machine}, and completes the write.
      */
-    public void start(ShardClock running, Consumer<WriteRequest> receiver) {
+    public void start(ShardClock running, Consumer<WriteRequest> receiver, AttachedCommands attached) {
         checkNotStarted();
         clock = running;
+        attachments = attached;
         writes = receiver;
     }
 
@@ -380,7 +383,7 @@ public final class Shard implements AutoCloseable {
 
     /** Returns the commands that wait for appends. The shard must have been started. */
     public AttachedCommands attachments() {
-        return Objects.requireNonNull(writer).attachments();
+        return Objects.requireNonNull(attachments);
     }
 
     /** Executes commands in their order, without splitting them, in one entry if they fit. */

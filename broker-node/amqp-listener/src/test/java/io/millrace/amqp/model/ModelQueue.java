@@ -1,0 +1,151 @@
+package io.millrace.amqp.model;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.millrace.amqp.queue.AmqpQueue;
+import io.millrace.amqp.queue.Declaration;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.KeyRange;
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.QueueLimits;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.Namespace;
+import io.millrace.record.BatchBuilder;
+import io.millrace.record.Compression;
+import io.millrace.record.RecordHeader;
+import io.millrace.record.ReservedHeaders;
+import io.millrace.replication.state.EntryHeader;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.queue.QueueChange;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** A queue with random settings on a shard of its own, together with its log and its reference. */
+record ModelQueue(
+        int shard,
+        Usage usage,
+        List<Integer> priorities,
+        AmqpQueue declared,
+        SimulatedLog log,
+        ReferenceQueue reference,
+        DeliveryChecker checker) {
+
+    /** A message of this size needs a grant, and a reservation at a broker that relays it. */
+    static final int LARGE_BYTES = Admission.SMALL_BYTES + 1_000;
+
+    enum Usage {
+        /** An AMQP queue with any number of consumers. */
+        COMPETING,
+        /** An AMQP queue with one consumer at a time, which must get all messages in order even after a crash. */
+        LONE,
+        SINGLE_ACTIVE,
+        /** A native queue whose messages have keys. */
+        KEYED
+    }
+
+    static ModelQueue random(Simulation simulation, int shard, Usage usage, IntSupplier formats) {
+        Map<String, @Nullable Object> arguments = new TreeMap<>();
+        List<Integer> priorities = List.of(0);
+        if (usage != Usage.KEYED && simulation.chance(35)) {
+            priorities = List.of(0, 1, formats.getAsInt() >= Formats.THIRD ? 255 : 9);
+            arguments.put("x-max-priority", priorities.get(2));
+        }
+        if (simulation.chance(15)) {
+            arguments.put("x-max-length", 2 + simulation.below(6));
+        } else if (simulation.chance(10)) {
+            arguments.put("x-max-length-bytes", 50 + simulation.below(100));
+        }
+        if (usage == Usage.SINGLE_ACTIVE) {
+            arguments.put("x-single-active-consumer", true);
+        }
+        Declaration declaration = Declaration.of(true, false, false, arguments).forNewQueue(formats.getAsInt());
+        QueueEntry.Settings settings = usage == Usage.KEYED
+                ? new QueueEntry.Settings(
+                        15_000, 0, true, QueueEntry.Backoff.FIXED, 0, 0, false, 1_000, QueueLimits.NONE, "")
+                : declaration.settings();
+        String name = "queue" + shard;
+        simulation.log(name, "is", usage, usage == Usage.KEYED ? "" : arguments, "with formats", formats.getAsInt());
+        QueueEntry entry = new QueueEntry(new UUID(2, shard), name, QueueEntry.State.LIVE, true, settings);
+        Topic topic = topic(shard, entry, usage == Usage.KEYED ? Map.of() : declaration.stored());
+        ReferenceQueue reference =
+                new ReferenceQueue(simulation, name, settings, () -> formats.getAsInt() >= Formats.THIRD);
+        return new ModelQueue(
+                shard,
+                usage,
+                priorities,
+                new AmqpQueue(topic, entry),
+                new SimulatedLog(simulation),
+                reference,
+                new DeliveryChecker(simulation, usage, reference));
+    }
+
+    private static Topic topic(int shard, QueueEntry entry, Map<String, String> stored) {
+        Topic.Partition partition =
+                new Topic.Partition(KeyRange.divide(1).get(0), List.of(), List.of(new Topic.Link(shard, 0, 0)));
+        return new Topic(
+                new UUID(1, shard),
+                Namespace.DEFAULT,
+                entry.name(),
+                Topic.State.LIVE,
+                Placement.CLIENT,
+                1,
+                List.of(partition),
+                Map.of(),
+                stored,
+                List.of(),
+                Map.of(entry.name(), entry));
+    }
+
+    String name() {
+        return declared.name();
+    }
+
+    PartitionId partition() {
+        return new PartitionId(declared.topic().id(), 0);
+    }
+
+    /** Commits the entry that creates the partition and the queue. */
+    void create(long timeMicros) {
+        List<ShardCommand<?>> commands = List.of(
+                new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(partition(), 0, 0))),
+                new ShardCommand.OnQueue(partition(), declared.entry().id(), new QueueChange.Attach(true)));
+        log.append(HeaderCodec.encode(new EntryHeader(timeMicros, List.of(), commands)), ByteBuffer.allocate(0));
+    }
+
+    /** Appends messages at the leader, if there is one. The first byte of a body tells the reference its priority. */
+    void publish(Simulation simulation, int count, boolean isLarge) {
+        BatchBuilder batch = new BatchBuilder(256);
+        for (int i = 0; i < count; i++) {
+            int priority = simulation.oneOf(priorities);
+            byte[] body = new byte[isLarge ? LARGE_BYTES : 1 + simulation.below(40)];
+            body[0] = (byte) priority;
+            batch.append(
+                    simulation.instant().toEpochMilli(),
+                    usage == Usage.KEYED ? new byte[] {(byte) ('a' + simulation.below(4))} : null,
+                    body,
+                    priority == 0
+                            ? List.of()
+                            : List.of(new RecordHeader(
+                                    ReservedHeaders.PRIORITY,
+                                    Integer.toString(priority).getBytes(UTF_8))));
+        }
+        Replica leader = log.leader();
+        if (leader != null) {
+            var unused = leader.shard().append(partition(), batch.build(Compression.NONE), Long.MAX_VALUE);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return name();
+    }
+}

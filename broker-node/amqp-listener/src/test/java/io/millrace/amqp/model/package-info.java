@@ -1,0 +1,5 @@
+/** A deterministic simulation of queue delivery, and the reference that it is compared with. */
+@NullMarked
+package io.millrace.amqp.model;
+
+import org.jspecify.annotations.NullMarked;
