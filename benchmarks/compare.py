@@ -22,7 +22,7 @@ from comparison.rows import CLIENTS, FAILOVER, QUEUE, SETUPS, SMALL_WRITES, Row,
 from comparison.tables import Table
 
 MAX_BUILDS = 8  # Each takes ten ports from ranges of a hundred.
-MAX_QUEUE_WARM_UP_SECONDS = 25
+MAX_QUEUE_WARM_UP_SECONDS = 180
 QUICK_WARM_UP_SECONDS = 12
 
 
@@ -124,8 +124,7 @@ def main() -> None:
         install_millrace(number, folder)
     if not options.alone:
         script("kafka", "fetch.sh")
-    if "queue" in options.only:
-        script("rabbitmq", "fetch.sh")
+    script("rabbitmq", "fetch.sh")
     preload = slow_fsync_library(options.fsync_delay) if options.fsync_delay else ""
     print(f"Millrace's JVM options: {profile} {os.environ.get('MILLRACE_JAVA_OPTS', '')}".rstrip())
     if preload:

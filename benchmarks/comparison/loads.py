@@ -13,9 +13,10 @@ from dataclasses import dataclass, replace
 from .clusters import BENCHMARKS, HOME, Cluster
 
 JDK = f"{os.environ['JAVA_HOME']}/bin/" if "JAVA_HOME" in os.environ else ""
-CLASS_PATH = f"{HOME}/classes/compare:{HOME}/dist/millrace/lib/*"
+CLASS_PATH = f"{HOME}/classes/compare:{HOME}/dist/millrace/lib/*:{HOME}/lib/rabbitmq/*"
 LOG = HOME / "logs" / "load.log"
 PERF_TEST_LEAD_IN_SECONDS = 5
+PREFETCH_BY_WORKLOAD = {"queue": 100, "queue-prefetch-1": 1}
 RESTART_SECONDS = 5
 
 Figures = dict[str, float]
@@ -37,8 +38,8 @@ class Load:
         self.process = process
 
     def run(self, turn: Turn, seconds: float, max_megabytes: int) -> Figures:
-        if turn.workload == "queue":
-            return _perf_test(turn.cluster, max(1, round(seconds)))
+        if turn.workload in PREFETCH_BY_WORKLOAD:
+            return _perf_test(turn.cluster, PREFETCH_BY_WORKLOAD[turn.workload], max(1, round(seconds)))
         if turn.workload == "failover":
             return self._failover(replace(turn, workload="one-partition"))
         return self._on_topic(turn, turn.workload, millis=round(seconds * 1000), megabytes=max_megabytes)
@@ -92,14 +93,14 @@ def load_generator(*jvm_options: str) -> Iterator[Load]:
             process.kill()
 
 
-def _perf_test(cluster: Cluster, seconds: int) -> Figures:
-    """One producer with 200 unconfirmed messages and ten consumers with a prefetch of 100 share a quorum queue."""
+def _perf_test(cluster: Cluster, prefetch: int, seconds: int) -> Figures:
+    """One producer with 200 unconfirmed messages and ten consumers share a quorum queue."""
     uris = ",".join(f"amqp://{address}" for address in cluster.addresses("amqp"))
     total = PERF_TEST_LEAD_IN_SECONDS + seconds + 1
     with tempfile.NamedTemporaryFile("r", encoding="utf-8") as output:
         # This JVM lives for seconds, which its optimising compiler would take from the brokers.
         java = [f"{JDK}java", "-Xms512m", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-cp", f"{HOME}/lib/rabbitmq/*", "com.rabbitmq.perf.PerfTest"]
-        clients = ["--uris", uris, "--producers", "1", "--consumers", "10", "--confirm", "200", "--qos", "100"]
+        clients = ["--uris", uris, "--producers", "1", "--consumers", "10", "--confirm", "200", "--qos", str(prefetch)]
         messages = ["--queue", f"queue-{time.time_ns()}", "--quorum-queue", "--size", "1024", "--flag", "persistent"]
         duration = ["--time", str(total), "--output-file", output.name]
         subprocess.run([*java, *clients, *messages, *duration], check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=total + 120)

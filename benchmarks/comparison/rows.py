@@ -37,8 +37,10 @@ SMALL_WRITES = [
 BATCHES = _large_batches("batches", "produce", "Large batches", mb_per_s="MB/s", cpu_per_gb="CPU seconds per GB")
 REPLAY = _large_batches("replay", "replay", "Replay", mb_per_s="MB/s")
 QUEUE = [
-    Row("queue", "Queue with ten consumers: messages/s", "queue", "rate", "amqp", "amqp"),
-    Row("queue", "Queue with ten consumers: median ms", "queue", "median_ms", "amqp", "amqp"),
+    Row("queue", "Ten consumers with prefetch 100: messages/s", "queue", "rate", "amqp", "amqp"),
+    Row("queue", "Ten consumers with prefetch 100: median ms", "queue", "median_ms", "amqp", "amqp"),
+    Row("queue", "Ten consumers with prefetch 1: messages/s", "queue-prefetch-1", "rate", "amqp", "amqp"),
+    Row("request-reply", "Request and direct reply: median ms", "request-reply", "median_ms", "amqp", "amqp"),
 ]
 FAILOVER = [Row("failover", "Longest pause after `kill -9` of a leader: s", "failover", "pause_s", "kafka", "kafka")]
 
