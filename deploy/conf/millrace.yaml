@@ -115,9 +115,9 @@ data-directory: /var/lib/millrace
 # Maximum number of partitions per topic.
 #limits.max-partitions-per-topic: 10000
 
-# Maximum number of connections on each client port (gRPC, HTTP, Kafka and AMQP). Additional connections are
-# closed immediately. The open file limit may reduce this number; the broker logs the effective limit at
-# startup.
+# Maximum number of connections on each client port (gRPC, HTTP, Kafka, AMQP and management). Additional
+# connections are closed immediately. The open file limit may reduce this number; the broker logs the
+# effective limit at startup.
 #limits.connections: 10000
 
 # Maximum number of connections from one IP address on each client port. 0 disables the limit, which is the
@@ -224,6 +224,11 @@ data-directory: /var/lib/millrace
 # 0. A secured broker needs an explicit port.
 #amqp.port: auto
 
+# Port of the RabbitMQ management HTTP API, on the same address as the AMQP port. 0 picks a free port, and -1
+# disables the API. With auto, an unsecured broker with an AMQP port listens on port 15672, unless that port
+# is in use or listen.port is 0. A secured broker needs an explicit port.
+#amqp.management-port: auto
+
 # Address that the AMQP port listens on. If empty, a secured broker uses listen.host, and any other broker
 # uses the loopback address. Ignored if amqp.port is auto.
 #amqp.host:
@@ -236,10 +241,12 @@ data-directory: /var/lib/millrace
 # the final value. 0s proposes to disable heartbeats.
 #amqp.heartbeat: 60s
 
-# Maximum number of acks per AMQP consumer that the broker replicates in the background while it continues to
-# deliver. A larger value speeds up consumers with a small prefetch count. After a broker crash, up to this
-# many messages may be redelivered in addition to the prefetch count.
+# Deprecated; has no effect. To speed up a consumer, raise its prefetch count.
 #amqp.ack-window: 1
+
+# How long an AMQP client may keep a message without acknowledging it. After this time the broker closes the
+# channel and requeues its messages. 0s means no limit.
+#amqp.consumer-timeout: 0s
 
 # How long a new AMQP queue retains completed messages for replay, measured from when they were published.
 # Messages that are not completed are always retained.
