@@ -8,10 +8,12 @@ import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.OnBehalf;
 import io.millrace.internal.v1.QueueCommand;
+import io.millrace.internal.v1.ReplyConsumer;
 import io.millrace.internal.v1.StatusRequest;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateNamespaceRequest;
@@ -58,6 +60,8 @@ class DescriptorTest {
                         CreateNamespaceRequest.getDescriptor(),
                         ExchangeInfo.getDescriptor(),
                         QueueCommand.getDescriptor(),
+                        ConnectionsRequest.getDescriptor(),
+                        ReplyConsumer.getDescriptor(),
                         OnBehalf.getDescriptor())
                 .map(message -> message.getFile().toProto())
                 .toList();
