@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.v1.ListTopicsRequest;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -40,10 +41,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ClusterConsumersTest extends DeliveryCases {
     private static final int BROKERS = 3;
+    private static final int LEADER = 3;
     private static final List<AmqpBroker> brokers = new ArrayList<>();
     private static final List<Connection> connections = new ArrayList<>();
     private static TestCluster cluster;
-    private static int leader;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
@@ -53,7 +54,6 @@ final class ClusterConsumersTest extends DeliveryCases {
                 AmqpBroker.withListener("limits.bytes-in-flight=8MiB", "storage.segment-bytes=32MiB"));
         // After a change of its leader, a queue without consumers still counts messages that have expired.
         cluster.awaitLeadersInPlace();
-        leader = cluster.leader(1, cluster.broker(1).createTopic("on-the-only-shard", 1), 0);
         for (int id : cluster.ids()) {
             AmqpBroker broker = new AmqpBroker(cluster.broker(id));
             brokers.add(broker);
@@ -71,12 +71,18 @@ final class ClusterConsumersTest extends DeliveryCases {
 
     @Override
     AmqpBroker broker() {
-        return brokers.get(leader % BROKERS); // ids begin at 1
+        return brokers.get(0);
     }
 
     @Override
     AmqpBroker otherBroker() {
-        return brokers.get((leader + 1) % BROKERS);
+        return brokers.get(1);
+    }
+
+    @Override
+    boolean hasWantedLeader(String queue) {
+        ListTopicsRequest named = ListTopicsRequest.newBuilder().setContains(queue).build();
+        return cluster.leader(2, cluster.broker(2).admin().listTopics(named).getTopics(0), 0) == LEADER;
     }
 
     private static Channel at(int broker) throws IOException {
@@ -237,7 +243,7 @@ final class ClusterConsumersTest extends DeliveryCases {
         Delivery first = active.expect(0, false);
         Delivery second = active.expect(1, false);
 
-        cluster.stop(leader);
+        cluster.stop(LEADER);
         active.ack(first);
         active.process(2, 10);
         active.ack(second);

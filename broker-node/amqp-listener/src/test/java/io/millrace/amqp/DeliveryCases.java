@@ -39,6 +39,11 @@ abstract class DeliveryCases {
     /** Returns the broker of the publisher, and of competing consumers. */
     abstract AmqpBroker otherBroker();
 
+    /** Whether the cases can use a new queue. A client cannot choose the leader of its queue. */
+    boolean hasWantedLeader(String queue) {
+        return true;
+    }
+
     @BeforeEach
     final void connect() throws Exception {
         connection = broker().clients().newConnection();
@@ -119,8 +124,11 @@ abstract class DeliveryCases {
     }
 
     final String declare(Map<String, Object> arguments) throws IOException {
-        String queue = "q-" + UUID.randomUUID();
-        publisher.queueDeclare(queue, true, false, false, arguments);
+        String queue;
+        do {
+            queue = "q-" + UUID.randomUUID();
+            publisher.queueDeclare(queue, true, false, false, arguments);
+        } while (!hasWantedLeader(queue));
         connection.createChannel().queueDeclare(queue, true, false, false, arguments);
         return queue;
     }
