@@ -156,6 +156,7 @@ final class ClientChannel {
     /** Checks the timeouts. Called every few seconds. */
     void tick() {
         deliveries.tick();
+        consumers.checkTimeout();
     }
 
     /** Cancels the consumers of queues that the client may not read any more. Others get their messages. */

@@ -10,6 +10,7 @@ import io.millrace.amqp.wire.AmqpFrame;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -141,6 +142,16 @@ final class ConsumerMethods {
                         Replies.of(failure, connection.caller().qualify("")));
             }
         });
+    }
+
+    /** Closes the channel if a message is unacked for too long. Acks may wait in a socket that is not being read. */
+    void checkTimeout() {
+        Duration timeout = connection.services().consumerTimeout();
+        if (!timeout.isZero() && connection.isReading() && deliveries.messages().oldestAgeNanos() > timeout.toNanos()) {
+            String why = "delivery acknowledgement on channel " + channel + " timed out after " + timeout.toMillis()
+                    + " ms; acknowledge messages sooner, or increase amqp.consumer-timeout";
+            connection.failed(channel, 0, AmqpException.preconditionFailed(why));
+        }
     }
 
     /** As {@link ChannelDeliveries#end}. A method that waits gets no reply. */
