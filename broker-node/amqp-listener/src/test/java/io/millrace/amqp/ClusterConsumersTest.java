@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.v1.ListTopicsRequest;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -14,6 +13,7 @@ import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.testing.FullStage;
+import io.millrace.v1.ListTopicsRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -81,7 +81,8 @@ final class ClusterConsumersTest extends DeliveryCases {
 
     @Override
     boolean hasWantedLeader(String queue) {
-        ListTopicsRequest named = ListTopicsRequest.newBuilder().setContains(queue).build();
+        ListTopicsRequest named =
+                ListTopicsRequest.newBuilder().setContains(queue).build();
         return cluster.leader(2, cluster.broker(2).admin().listTopics(named).getTopics(0), 0) == LEADER;
     }
 

@@ -159,7 +159,7 @@ public final class BatchGet implements QueueWorker.Client {
                 switch (request.settlement()) {
                     case ACK -> Kind.ACK;
                     case REJECT -> worker.rejectKind();
-                    case REQUEUE -> Kind.RELEASE; // a look at a message is no failed delivery
+                    case REQUEUE -> Kind.RELEASE; // inspecting a message is not a failed delivery
                 });
         var unused = worker.left().thenRun(() -> result.complete(all));
     }
