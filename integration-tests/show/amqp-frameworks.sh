@@ -62,7 +62,7 @@ start_cluster() {
   local id deadline=$((SECONDS + 180))
   for id in 1 2 3; do
     MILLRACE_NO_BUILD=1 MILLRACE_HEAP=512m ./millrace broker --data "$OUT/data-$id" --ready-file "$OUT/ready-$id" \
-      --port "77${id}0" --http-port 0 --amqp-port "$(amqp_port $id)" --set "amqp.management-port=$(management_port $id)" \
+      --port "77${id}0" --http-port 0 --amqp-port "$(amqp_port $id)" --management-port "$(management_port $id)" \
       --set cluster.broker-id=$id --set cluster.seeds=127.0.0.1:7712,127.0.0.1:7722,127.0.0.1:7732 \
       --set "cluster.port=77${id}2" --set "cluster.raft-port=77${id}3" --set "cluster.payload-port=77${id}4" \
       > "$OUT/broker-$id.txt" 2>&1 &

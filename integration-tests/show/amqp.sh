@@ -39,7 +39,7 @@ end() { # stops the broker, or shows why it has ended
 trap end EXIT
 
 begin() { # a broker with default settings
-  ./millrace broker --data "$OUT/data" --port 0 --http-port 0 --amqp-port 5672 --ready-file "$OUT/ready" > "$OUT/broker.txt" 2>&1 &
+  ./millrace broker --data "$OUT/data" --port 0 --http-port 0 --amqp-port 5672 --management-port 15672 --ready-file "$OUT/ready" > "$OUT/broker.txt" 2>&1 &
   BROKER=$!
   until [ -f "$OUT/ready" ]; do
     kill -0 "$BROKER" 2>/dev/null || { tail -5 "$OUT/broker.txt"; BROKER=""; verdict 1 "the broker starts"; exit 1; }

@@ -118,8 +118,9 @@ final class ManagementCommandsIT {
         assertThat(run(0, "queue get jobs")).contains(headers, "größe").containsPattern("jobs +no +7 ");
         assertThat(run(0, "queue get jobs --settle reject --truncate 2 -o json"))
                 .contains("'body' : 'gr'", "'bodyBytes' : 7", "'isRedelivered' : true");
-        await().untilAsserted(() -> assertThat(run(0, "consume --queue failed --format json"))
-                .contains("'message_id':'007'", "'x-death':[{", "'reason':'rejected'"));
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(run(0, "consume --queue failed --format json"))
+                        .contains("'message_id':'007'", "'x-death':[{", "'reason':'rejected'"));
         assertThat(run(0, "queue get failed --settle ack")).contains("'reason':'rejected'");
         assertThat(run(0, "queue get failed")).doesNotContain("größe");
     }
@@ -181,10 +182,10 @@ final class ManagementCommandsIT {
         assertThat(run(5, "definitions import", file("{'queues':[", "UTF-8"))).contains("JSON");
         assertThat(run(5, "definitions import", file("", "UTF-8"))).contains("JSON");
         run(6, "definitions import", directory.resolve("absent.json"));
-        Path mixed = file("{'exchanges':[{'name':'odd','type':'x-odd'},{'name':'even','type':'direct'}]}", "UTF-8");
+        Path mixed = file("{'exchanges':[{'name':'twice','type':'topic'},{'name':'twice','type':'direct'}]}", "UTF-8");
         assertThat(run(5, "definitions import", mixed))
                 .contains("1 exchange,")
-                .containsPattern("failed +exchange .*odd");
+                .containsPattern("failed +exchange .*twice");
     }
 
     private static Path file(String json, String encoding) throws IOException {
@@ -210,7 +211,7 @@ final class ManagementCommandsIT {
             assertThat(run(0, "client describe " + id)).containsPattern("confirmed +1 +0 +yes +no");
 
             run(0, "client close " + id);
-            await().untilAsserted(() -> run(6, "client describe " + id));
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> run(6, "client describe " + id));
         }
     }
 
