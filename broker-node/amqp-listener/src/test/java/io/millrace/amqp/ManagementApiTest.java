@@ -49,6 +49,7 @@ class ManagementApiTest {
     void listsAreFilteredSortedAndPaginated() throws Exception {
         for (int i = 0; i < 6; i++) {
             api.expect(201, "PUT queues/%2F/page" + i, "{}");
+            assertThat(api.get("queues/%2F/page" + i)).contains("'messages':0");
             for (int n = i; n < 5; n++) {
                 api.publish(200, "page" + i, "x", "{}");
             }
@@ -149,13 +150,16 @@ class ManagementApiTest {
     void anImportAppliesPoliciesAndListsWhatItSkips() throws Exception {
         String file = """
                 {'users':[{'name':'ann','password_hash':'secret'}], 'vhosts':[{'name':'shop'}],
+                 'parameters':[{'vhost':'shop','name':'cap','component':'operator_policy',
+                  'value':{'pattern':'','definition':[['max-length',3],['delivery-limit',-1]]}}],
                  'policies':[
                   {'vhost':'/','name':'low','pattern':'.*','definition':{'expires':5}},
                   {'vhost':'/','name':'high','pattern':'^ord','priority':1,
                    'definition':{'max-length':7,'message-ttl':9000,'ha-mode':'all'}}],
                  'exchanges':[{'vhost':'shop','name':'events','type':'topic'}],
                  'queues':[{'vhost':'/','name':'orders','arguments':{'x-message-ttl':8000}},
-                  {'vhost':'shop','name':'orders'}, {'vhost':'shop','name':'log','arguments':{'x-queue-type':'stream'}}],
+                  {'vhost':'shop','name':'orders','type':'quorum','arguments':{'x-queue-type':'undefined'}},
+                  {'vhost':'shop','name':'log','arguments':{'x-queue-type':'stream'}}],
                  'bindings':[{'vhost':'shop','source':'events','destination':'orders','destination_type':'queue'},
                   {'vhost':'shop','source':'events','destination':'log','destination_type':'queue'}]}
                 """;
@@ -171,7 +175,8 @@ class ManagementApiTest {
                 .doesNotContain("secret");
         assertThat(api.expect(200, "POST definitions", file)).isEqualTo(report);
         assertThat(api.get("queues?name=orders&columns=arguments"))
-                .isEqualTo("[{'arguments':{'x-max-length':7,'x-message-ttl':8000}},{'arguments':{}}]");
+                .isEqualTo("[{'arguments':{'x-max-length':7,'x-message-ttl':8000}},"
+                        + "{'arguments':{'x-max-length':3,'x-queue-type':'quorum'}}]");
         try (Connection connection = connect()) { // the application knows nothing of the policy
             connection.createChannel().queueDeclare("orders", true, false, false, Map.of("x-message-ttl", 8000));
         }

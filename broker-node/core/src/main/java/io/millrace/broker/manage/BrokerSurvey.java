@@ -12,7 +12,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Asks all brokers of the cluster concurrently. Thread safe. */
+/** Queries all brokers of the cluster concurrently. Thread safe. */
 public record BrokerSurvey(Supplier<ClusterImage> image, LeaderClient leaders, LongSupplier nanos) {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -25,7 +25,7 @@ public record BrokerSurvey(Supplier<ClusterImage> image, LeaderClient leaders, L
     }
 
     /** Blocks until the question to each broker, including this one, has ended. */
-    <T> Answers<T> ask(Function<Integer, List<T>> question) {
+    <T> Answers<T> run(Function<Integer, List<T>> question) {
         List<Integer> brokers = image.get().brokers().values().stream()
                 .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
                 .map(BrokerEntry::id)

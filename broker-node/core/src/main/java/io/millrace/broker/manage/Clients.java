@@ -58,7 +58,7 @@ public final class Clients {
     /** Returns the connections that the caller may see, in all namespaces, by broker and id. */
     public ConnectionListing list(Caller caller) {
         boolean seesAll = caller.may(Operation.MONITOR, Resource.CLUSTER);
-        BrokerSurvey.Answers<ClientConnection> all = brokers.ask(this::connectionsOf);
+        BrokerSurvey.Answers<ClientConnection> all = brokers.run(this::connectionsOf);
         return new ConnectionListing(
                 all.values().stream()
                         .filter(connection -> seesAll || isOwn(caller, connection))

@@ -34,6 +34,7 @@ public final class DefinitionFormat {
 
     public static QueueDefinition queue(String name, JsonFields json) {
         Map<String, @Nullable Object> arguments = new TreeMap<>(json.table("arguments"));
+        arguments.remove(QueueDefinition.TYPE_ARGUMENT, "undefined"); // in exports of some RabbitMQ releases
         if (!json.text("type", "classic").equals("classic")) {
             arguments.putIfAbsent(QueueDefinition.TYPE_ARGUMENT, json.text("type"));
         }

@@ -32,6 +32,7 @@ final class DefinitionImport {
     private static final Logger LOG = LoggerFactory.getLogger(DefinitionImport.class);
     private static final Set<String> SECTIONS = Set.of("vhosts", "exchanges", "queues", "bindings", "policies");
     private static final int LOGGED_ITEMS = 100;
+    private static final int MAX_KIND_LENGTH = 32;
 
     /** The number of items that are created concurrently, so that they share log entries. */
     private static final int CONCURRENT_ITEMS = 8;
@@ -134,7 +135,9 @@ final class DefinitionImport {
             if (!SECTIONS.contains(section)
                     && value instanceof List<?> items
                     && items.stream().allMatch(Map.class::isInstance)) {
-                String kind = section.replaceFirst("s$", "").replace('_', ' ');
+                String kind = Ascii.truncate(section, MAX_KIND_LENGTH, "...")
+                        .replaceFirst("s$", "")
+                        .replace('_', ' ');
                 file.objects(section).stream()
                         .filter(item -> !isOperatorPolicy(item))
                         .forEach(item -> skipped.add(new ImportReport.Skipped(

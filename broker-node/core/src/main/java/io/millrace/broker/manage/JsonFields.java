@@ -2,6 +2,7 @@ package io.millrace.broker.manage;
 
 import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -54,11 +55,19 @@ public record JsonFields(Map<String, @Nullable Object> values) {
         }
     }
 
-    /** Returns an object, which is empty if the field is missing. Erlang programs write an empty one as {@code []}. */
+    /** Returns an object, which is empty if the field is missing. Erlang programs may write an array of pairs. */
     public Map<String, @Nullable Object> table(String name) {
-        return !has(name) || List.of().equals(values.get(name))
-                ? Map.of()
-                : object(values.get(name), name, "an object");
+        if (!(values.get(name) instanceof List<?> pairs)) {
+            return has(name) ? object(values.get(name), name, "an object") : Map.of();
+        }
+        Map<String, @Nullable Object> table = new LinkedHashMap<>();
+        for (Object element : pairs) {
+            if (!(element instanceof List<?> pair && pair.size() == 2 && pair.get(0) instanceof String key)) {
+                throw invalid(name, "an object");
+            }
+            table.put(key, pair.get(1));
+        }
+        return table;
     }
 
     /** Returns an array of objects, which is empty if the field is missing. */

@@ -85,6 +85,9 @@ record Policy(
     }
 
     private boolean hasEffect(String key, QueueDefinition queue) {
+        if (key.equals("delivery-limit") && definition.get(key) instanceof Long limit && limit < 0) {
+            return false; // RabbitMQ 4 writes "unlimited" this way
+        }
         if (key.equals("dead-letter-routing-key")) {
             return definition.containsKey("dead-letter-exchange")
                     || queue.arguments().containsKey("x-dead-letter-exchange");

@@ -4,7 +4,9 @@ import com.google.common.collect.Lists;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -44,6 +46,9 @@ public final class QueueMeter {
     /** A stalled queue is left out this long before the deadline, so that the others are still reported. */
     private static final long MARGIN_NANOS = Duration.ofSeconds(1).toNanos();
 
+    /** How long a count is retried. The partition of a new queue is created just after its declaration. */
+    private static final long RETRY_NANOS = Duration.ofSeconds(3).toNanos();
+
     private final Partitions partitions;
     private final QueueDispatch dispatch;
     private final BrokerSurvey brokers;
@@ -59,12 +64,28 @@ public final class QueueMeter {
 
     /** As {@link Messaging#statistics}. */
     public Map<String, QueueStatistics> statistics(Caller caller, List<String> names) {
-        List<Named> queues = find(caller.namespace(), names)
-                .filter(queue -> caller.may(
-                        Operation.DESCRIBE, Resource.queue(queue.queue().name())))
-                .toList();
+        long deadline = brokers.nanos().getAsLong() + RETRY_NANOS;
+        Retry retry = brokers.leaders().retry(ShardEntry.METADATA_SHARD);
+        Map<String, QueueStatistics> all = new HashMap<>();
+        while (true) {
+            List<Named> missing = find(caller.namespace(), names)
+                    .filter(queue -> !all.containsKey(queue.queue().name()))
+                    .filter(queue -> caller.may(
+                            Operation.DESCRIBE, Resource.queue(queue.queue().name())))
+                    .toList();
+            Map<String, QueueStatistics> found = collect(caller.namespace(), missing);
+            all.putAll(found);
+            long remaining = deadline - brokers.nanos().getAsLong();
+            if (found.size() == missing.size() || remaining <= 0) {
+                return all;
+            }
+            retry.await(remaining);
+        }
+    }
+
+    private Map<String, QueueStatistics> collect(Namespace namespace, List<Named> queues) {
         Map<String, List<MeasuredQueue>> parts =
-                brokers.ask(broker -> measureAt(broker, caller.namespace(), queues)).values().stream()
+                brokers.run(broker -> measureAt(broker, namespace, queues)).values().stream()
                         .collect(Collectors.groupingBy(MeasuredQueue::getQueue));
         Map<String, QueueStatistics> complete = new HashMap<>();
         for (Named queue : queues) {

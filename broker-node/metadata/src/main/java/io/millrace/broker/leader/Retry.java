@@ -69,7 +69,7 @@ public final class Retry {
     }
 
     /** Blocks for the delay, but for {@code maxNanos} at most. */
-    void await(long maxNanos) {
+    public void await(long maxNanos) {
         CompletableFuture<Boolean> hasNewLeader = watchLeader();
         try {
             hasNewLeader.get(Math.min(maxNanos, nextDelayNanos()), TimeUnit.NANOSECONDS);
