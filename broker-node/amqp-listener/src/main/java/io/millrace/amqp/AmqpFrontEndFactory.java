@@ -30,9 +30,6 @@ import java.util.concurrent.TimeUnit;
 /** Starts the listener for RabbitMQ's clients. */
 public final class AmqpFrontEndFactory implements FrontEndFactory {
 
-    /** The room in a batch for a message's properties and headers, beside its body. */
-    private static final int PROPERTIES_BYTES = 256 << 10;
-
     private static final Duration TIDY_PAUSE = Duration.ofMinutes(10);
     private static final Duration LOOK_PAUSE = Duration.ofMillis(500);
 
@@ -70,7 +67,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 config.amqp().product(),
                 config.amqp().heartbeat(),
                 config.amqp().consumerTimeout(),
-                limits.maxBatchBytes() - PROPERTIES_BYTES);
+                limits.maxAmqpBodyBytes());
         AmqpServer server =
                 new AmqpServer(loops, services, around.connectionLimits().apply("AMQP"));
         QueueMeter meter = new QueueMeter(

@@ -2,13 +2,18 @@ package io.millrace.amqp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.Return;
+import io.millrace.client.Consumer;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -312,5 +317,138 @@ final class ExchangeTest extends BrokerFixture {
                 return String.valueOf(e.getCause()).contains("404");
             }
         });
+    }
+
+    @Test
+    void aDelayedExchangeHoldsMessagesBack() throws Exception {
+        channel.exchangeDeclare("later", "x-delayed-message", true, false, Map.of("x-delayed-type", "topic"));
+        channel.queueBind(queue("reminders", Map.of()), "later", "a.*");
+        publish(
+                "later",
+                "a.b",
+                "in a year",
+                headers(Map.of("x-delay", Duration.ofDays(365).toMillis())));
+        publish("later", "a.b", "in an hour", headers(Map.of("x-delay", "3600000")));
+        publish("later", "a.b", "no delay");
+        publish("", "reminders", "other exchange", headers(Map.of("x-delay", 3_600_000)));
+        assertThat(drain("reminders")).containsExactly("no delay", "other exchange");
+
+        publish("later", "a.b", "soon", headers(Map.of("x-delay", 200)));
+        assertThat(next("reminders").getProps().getHeaders()).containsEntry("x-delay", -200);
+        assertThatThrownBy(() -> publish("later", "a.b", "never", headers(Map.of("x-delay", Long.MAX_VALUE))))
+                .hasMessageContaining("x-delay must be at most");
+        assertThatThrownBy(() -> newChannel().exchangeDeclare("untyped", "x-delayed-message"))
+                .hasStackTraceContaining("PRECONDITION_FAILED - invalid arg 'x-delayed-type'");
+    }
+
+    @Test
+    void aConsistentHashKeepsEqualKeysTogether() throws Exception {
+        channel.exchangeDeclare("hashed", "x-consistent-hash", true, false, Map.of("hash-property", "message_id"));
+        channel.queueBind(queue("hashed-1", Map.of()), "hashed", "1");
+        channel.queueBind(queue("hashed-2", Map.of()), "hashed", "1");
+        for (int i = 0; i < 16; i++) {
+            String id = "m" + i % 8;
+            publish(
+                    "hashed",
+                    "key" + i,
+                    id,
+                    new AMQP.BasicProperties.Builder().messageId(id).build());
+        }
+        List<String> first = drain("hashed-1");
+        assertThat(drain("hashed-2")).isNotEmpty().hasSize(16 - first.size()).doesNotContainAnyElementsOf(first);
+        assertThatThrownBy(() -> channel.queueBind("hashed-1", "hashed", "0")).hasStackTraceContaining("is a weight");
+    }
+
+    @Test
+    void aRefusedMessageIsNackedAndDeadLettered() throws Exception {
+        channel.exchangeDeclare("surplus", BuiltinExchangeType.FANOUT);
+        queue(
+                "short",
+                Map.of("x-max-length", 1, "x-overflow", "reject-publish-dlx", "x-dead-letter-exchange", "surplus"));
+        channel.queueBind(queue("surplus", Map.of()), "surplus", "");
+        channel.queueBind("short", "surplus", ""); // a cycle
+        publish("", "short", "kept");
+        channel.basicPublish("", "short", null, "refused".getBytes(UTF_8));
+        assertThat(channel.waitForConfirms(TimeUnit.SECONDS.toMillis(SECONDS))).isFalse();
+
+        GetResponse dead = next("surplus");
+        assertThat(dead.getBody()).asString(UTF_8).isEqualTo("refused");
+        assertThat(dead.getProps().getHeaders().get("x-first-death-reason")).hasToString("maxlen");
+        assertThat(drain("surplus")).isEmpty();
+        assertThat(drain("short")).containsExactly("kept");
+    }
+
+    @Test
+    void theDeathsThatAPublisherSendsAreNotContinued() throws Exception {
+        queue("anew-dead", Map.of());
+        queue(
+                "anew",
+                Map.of("x-message-ttl", 1, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "anew-dead"));
+        Map<String, Object> earlier = Map.of("queue", "anew-dead", "reason", "expired", "count", 7L);
+        publish("", "anew", "m", headers(Map.of("x-death", List.of(earlier))));
+        assertThat((List<?>) next("anew-dead").getProps().getHeaders().get("x-death"))
+                .singleElement()
+                .asString()
+                .contains("count=1");
+    }
+
+    @Test
+    void lineBreaksAreRemovedFromNames() throws Exception {
+        assertThat(queue("bro\r\nken", Map.of())).isEqualTo("broken");
+        channel.exchangeDeclare("li\nne", BuiltinExchangeType.FANOUT);
+        channel.queueBind("bro\nken", "l\rine", "");
+        publish("line", "", "m");
+        assertThat(drain("broken")).containsExactly("m");
+    }
+
+    @Test
+    void onlyItsOwnerUnbindsAnExclusiveQueue() throws Exception {
+        String queue = channel.queueDeclare().getQueue();
+        channel.queueBind(queue, "amq.direct", "own");
+        try (Connection other = broker.clients().newConnection()) {
+            assertThatThrownBy(() -> other.createChannel().queueUnbind(queue, "amq.direct", "own"))
+                    .hasStackTraceContaining("RESOURCE_LOCKED");
+        }
+    }
+
+    @Test
+    void readersOfTheTopicSeeTheHeadersButNoControlHeader() throws Exception {
+        Map<String, Object> sent = Map.of(
+                "traceparent",
+                "00-ab-cd-01",
+                "tries",
+                3,
+                "path",
+                List.of("a\"", Map.of("b", true)),
+                "millrace-delay-millis",
+                "3600000");
+        publish("", queue("traced", Map.of()), "m", headers(sent));
+        assertThat(next("traced").getProps().getHeaders())
+                .containsOnlyKeys(sent.keySet())
+                .containsEntry("tries", 3);
+
+        Map<String, String> seen = new HashMap<>();
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort());
+                Consumer reader = client.newConsumer()) {
+            reader.assign(client.queues().describe("traced").queue().topic());
+            reader.seekToStart(reader.assignment());
+            reader.poll(Duration.ofSeconds(SECONDS))
+                    .get(0)
+                    .headers()
+                    .forEach(header ->
+                            seen.put(header.key(), new String(Objects.requireNonNull(header.value()), UTF_8)));
+        }
+        assertThat(seen)
+                .containsOnlyKeys("millrace-amqp-properties", "traceparent", "tries", "path")
+                .containsEntry("traceparent", "00-ab-cd-01")
+                .containsEntry("tries", "3")
+                .containsEntry("path", "[\"a\\\"\",{\"b\":true}]");
+    }
+
+    @Test
+    void theRefusalOfALargeMessageNamesTheSetting() {
+        assertThatThrownBy(() -> publish("", "any", "x".repeat(16 << 20)))
+                .hasMessageContaining("larger than configured max size 16515072")
+                .hasMessageContaining("amqp.max-message-bytes");
     }
 }

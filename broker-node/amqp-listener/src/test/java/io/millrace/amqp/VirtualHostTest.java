@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -180,6 +181,30 @@ final class VirtualHostTest {
                             SecuredAmqp.rule("eve", Operation.READ, Kind.TOPIC, "own")));
             eve.queues().createWithTopic("own", "own", QueueSettings.DEFAULT);
             assertRefused(ErrorCode.NOT_AUTHORIZED, () -> eve.queues().deleteWithTopic("own", true));
+        }
+    }
+
+    @Test
+    void aDirectReplyNeedsNoRuleAndStaysInItsVirtualHost() throws Exception {
+        secured.user("responder", false);
+        try (Connection asking = connect("ann", "/");
+                Connection foreign = connect("ann", "acme");
+                Connection answering = connect("responder", "/")) {
+            Requester requester = Requester.on(asking.createChannel());
+            Channel other = foreign.createChannel();
+            other.basicPublish("", requester.address(), null, new byte[] {1});
+            assertThatThrownBy(() -> other.queueDeclarePassive(requester.address()))
+                    .hasStackTraceContaining("NOT_FOUND");
+
+            Channel responder = answering.createChannel();
+            responder.basicPublish("", requester.address(), null, new byte[] {2});
+            assertThat(requester.next().getBody()).containsExactly(2);
+
+            AMQP.BasicProperties copied = new AMQP.BasicProperties.Builder()
+                    .headers(Map.of("CC", List.of("jobs")))
+                    .build();
+            responder.basicPublish("", requester.address(), copied, new byte[0]);
+            assertThatThrownBy(() -> responder.basicQos(1)).hasStackTraceContaining("ACCESS_REFUSED");
         }
     }
 }

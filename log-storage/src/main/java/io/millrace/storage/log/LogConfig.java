@@ -28,8 +28,8 @@ public record LogConfig(
     public static final LogConfig DEFAULT =
             new LogConfig(256 * MIB, 4 * MIB, 64 * MIB, 256, Duration.ofSeconds(30), 16 * MIB, Duration.ofMillis(100));
 
-    /** The largest payload of a frame. */
-    public static final int MAX_PAYLOAD_BYTES = 64 * MIB;
+    /** The largest payload of a frame. Releases before formats 3 read at most 64 MiB. */
+    public static final int MAX_PAYLOAD_BYTES = 144 * MIB;
 
     public LogConfig {
         if (segmentBytes < 16 * FileOps.ALIGNMENT || segmentBytes > 1 << 30) {

@@ -73,6 +73,9 @@ public final class ShardPayloads {
     /** Equals 4 MB/s. */
     private static final long SLOW_NANOS_PER_BYTE = 250;
 
+    /** Keeps the wait for the largest payloads below {@link #ARRIVAL_SECONDS}. */
+    private static final long MAX_TRANSFER_NANOS = 20_000_000_000L;
+
     /** Locates applied payloads. */
     public interface Applied {
         @Nullable
@@ -510,7 +513,8 @@ public final class ShardPayloads {
             if (first.payload != null) {
                 return false;
             }
-            return nowNanos - headSinceNanos > ORPHAN_NANOS + first.length * SLOW_NANOS_PER_BYTE
+            return nowNanos - headSinceNanos
+                            > ORPHAN_NANOS + Math.min(first.length * SLOW_NANOS_PER_BYTE, MAX_TRANSFER_NANOS)
                     || members.others().stream()
                             .allMatch(broker -> first.without.contains(broker) || dead.contains(broker));
         }

@@ -142,6 +142,7 @@ final class Publishes {
         inbox.expect(assembly.expectedBytes());
         inbox.arrived(assembly.arrivedBytes());
         inbox.checkInterleaved();
+        services.publisher().checkStorable(assembly.bodyBytes());
         connection.holdWhileBlocked();
         publishIfComplete();
     }

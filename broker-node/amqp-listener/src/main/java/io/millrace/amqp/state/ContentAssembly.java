@@ -48,8 +48,8 @@ public final class ContentAssembly {
         }
         if (size < 0 || size > maxBytes) {
             drop();
-            throw AmqpException.preconditionFailed(
-                    "message size " + Long.toUnsignedString(size) + " is larger than configured max size " + maxBytes);
+            throw AmqpException.preconditionFailed("message size " + Long.toUnsignedString(size)
+                    + " is larger than configured max size " + maxBytes + " (amqp.max-message-bytes)");
         }
         properties = propertyBytes;
         body = new PartialRequest(allocator, (int) size);

@@ -192,4 +192,23 @@ final class RouteTableTest {
                 && (first.equals("*") || first.equals(words.get(0)))
                 && isMatch(rest, words.subList(1, words.size()));
     }
+
+    private static RouteTable hashed(Binding... bindings) {
+        return new RouteTable(
+                Map.of("x", matcher(ExchangeMatcher.Type.CONSISTENT_HASH, false, null, List.of(bindings))));
+    }
+
+    @Test
+    void aConsistentHashFollowsTheWeightsAndMovesKeysOnlyToANewBinding() {
+        RouteTable before = hashed(queue("a", "1"), queue("b", "3"));
+        RouteTable after = hashed(queue("c", "4"), queue("b", "3"), queue("a", "1"));
+        Map<String, Integer> counts = new HashMap<>();
+        for (int i = 0; i < 8_000; i++) {
+            Set<String> chosen = after.route("x", key("k" + i));
+            assertThat(List.of(Set.of("c"), before.route("x", key("k" + i)))).contains(chosen);
+            counts.merge(chosen.iterator().next(), 1, Integer::sum);
+        }
+        assertThat(counts.get("a")).isBetween(850, 1_150);
+        assertThat(counts.get("b")).isBetween(2_800, 3_200);
+    }
 }

@@ -52,7 +52,8 @@ final class ChannelStateTest {
                 .isInstanceOf(AmqpException.class);
         assembly.begin(PUBLISH);
         assertThatThrownBy(() -> assembly.header(1L << 60, Properties.none(), 10))
-                .hasMessage("message size 1152921504606846976 is larger than configured max size 10");
+                .hasMessage(
+                        "message size 1152921504606846976 is larger than configured max size 10 (amqp.max-message-bytes)");
         assembly.begin(PUBLISH);
         assertThatThrownBy(() -> assembly.header(-1, Properties.none(), 10)).isInstanceOf(AmqpException.class);
         assembly.begin(PUBLISH);

@@ -87,7 +87,7 @@ public final class Forwarding implements AutoCloseable {
         this(
                 self,
                 partitions,
-                channels(partitions, limits, tls),
+                channels(partitions, tls),
                 Math.max(1, limits.maxCallsPerConnection() / 2),
                 Context.ROOT,
                 nanos);
@@ -105,8 +105,9 @@ public final class Forwarding implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    private static ChannelPool channels(Partitions partitions, BrokerConfig.Limits limits, PeerTls tls) {
-        int maxMessageBytes = Math.max(limits.maxResponseBytes(), limits.maxBatchBytes()) + MESSAGE_OVERHEAD_BYTES;
+    private static ChannelPool channels(Partitions partitions, PeerTls tls) {
+        // A stored batch may exceed the current limits of this broker.
+        int maxMessageBytes = BrokerConfig.Limits.LARGEST_BATCH_BYTES + MESSAGE_OVERHEAD_BYTES;
         return new ChannelPool(
                 broker -> address(partitions, broker),
                 tls,

@@ -51,6 +51,7 @@ import org.jspecify.annotations.Nullable;
 public record Appends(
         Partitions partitions,
         Topics topics,
+        BatchLimits batchLimits,
         DiskSpace space,
         FullDisks otherDisks,
         ValidationThreads validation,
@@ -249,8 +250,9 @@ public record Appends(
     private BatchHeader checkHeader(Received received, TopicConfig config) {
         Place place = received.place();
         ByteBuffer batch = received.batch();
-        if (batch.remaining() > config.maxBatchBytes()) {
-            throw tooLarge(place, config, batch.remaining()).asException();
+        int maxBytes = batchLimits.maxBytes(place.topic(), config, partitions.image());
+        if (batch.remaining() > maxBytes) {
+            throw tooLarge(place, maxBytes, batch.remaining()).asException();
         }
         if (place.topic().isGrowing()) {
             var unused =
@@ -263,7 +265,7 @@ public record Appends(
         if (full != null) {
             throw full.asException();
         }
-        return BatchValidator.verifyProduced(batch, config.maxBatchBytes());
+        return BatchValidator.verifyProduced(batch, maxBytes);
     }
 
     /** Validates the records, and gives the header the timestamp that searches by time rely on. */
@@ -328,12 +330,12 @@ public record Appends(
         return Faults.failed(invalid.code(), resource, invalid.getMessage() + advice, invalid);
     }
 
-    private static Fault tooLarge(Place place, TopicConfig config, int bytes) {
+    private static Fault tooLarge(Place place, int maxBytes, int bytes) {
         return Fault.of(
                 ErrorCode.BATCH_TOO_LARGE,
                 place.resource(),
-                "The batch has " + bytes + " bytes; the topic allows " + config.maxBatchBytes()
+                "The batch has " + bytes + " bytes; the topic allows " + maxBytes
                         + " (max.batch.bytes). Send smaller batches, or raise the topic's limit.",
-                new Fault.LimitHit(TopicConfig.MAX_BATCH_BYTES, config.maxBatchBytes(), bytes));
+                new Fault.LimitHit(TopicConfig.MAX_BATCH_BYTES, maxBytes, bytes));
     }
 }

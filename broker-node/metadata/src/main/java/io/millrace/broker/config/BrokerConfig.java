@@ -285,6 +285,7 @@ public record BrokerConfig(
      */
     public record Limits(
             int maxBatchBytes,
+            int maxAmqpBodyBytes,
             int maxResponseBytes,
             long bytesInFlight,
             int maxCallsPerConnection,
@@ -296,7 +297,16 @@ public record BrokerConfig(
             int groups,
             Duration producerExpiry,
             Duration stallTime) {
+        public static final int DEFAULT_BATCH_BYTES = 16 << 20;
+
+        /** The room in a batch for the properties and headers of an AMQP message, beside its body. */
+        public static final int AMQP_PROPERTIES_BYTES = 256 << 10;
+
+        /** No broker accepts a larger batch, whatever its settings. */
+        public static final int LARGEST_BATCH_BYTES = (128 << 20) + AMQP_PROPERTIES_BYTES;
+
         public Limits {
+            Settings.AMQP_MAX_MESSAGE_BYTES.check((long) maxAmqpBodyBytes);
             Settings.MAX_BATCH_BYTES.check((long) maxBatchBytes);
             Settings.MAX_RESPONSE_BYTES.check((long) maxResponseBytes);
             Settings.BYTES_IN_FLIGHT.check(bytesInFlight);
@@ -309,6 +319,11 @@ public record BrokerConfig(
             Settings.GROUPS.check(groups);
             Settings.PRODUCER_EXPIRY.check(producerExpiry);
             Settings.STALL_TIME.check(stallTime);
+        }
+
+        /** Returns the maximum size of a batch in the topic of an AMQP queue. */
+        public int maxAmqpBatchBytes() {
+            return Math.max(maxBatchBytes, maxAmqpBodyBytes + AMQP_PROPERTIES_BYTES);
         }
     }
 

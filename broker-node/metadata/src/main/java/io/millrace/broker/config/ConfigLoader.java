@@ -179,6 +179,7 @@ public final class ConfigLoader {
                         value(Settings.SCRUB_INTERVAL)),
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
+                        Math.toIntExact(valueOr(Settings.AMQP_MAX_MESSAGE_BYTES, automaticAmqpBodyBytes())),
                         Math.toIntExact(value(Settings.MAX_RESPONSE_BYTES)),
                         valueOr(
                                 Settings.BYTES_IN_FLIGHT,
@@ -215,6 +216,15 @@ public final class ConfigLoader {
             throw Settings.DEFAULT_PARTITIONS.refused("exceeds " + Settings.MAX_PARTITIONS.key());
         }
         return config;
+    }
+
+    /** Each memory pool admits one message of any size, so the heap must hold about ten of the largest. */
+    private long automaticAmqpBodyBytes() {
+        long batch = value(Settings.MAX_BATCH_BYTES);
+        long byHeap = Long.highestOneBit(heapBytes / 14); // not 16: the JVM reports less than its -Xmx
+        return batch == BrokerConfig.Limits.DEFAULT_BATCH_BYTES && byHeap >= 64L << 20
+                ? Math.min(128L << 20, byHeap)
+                : Math.max(1L << 10, batch - BrokerConfig.Limits.AMQP_PROPERTIES_BYTES);
     }
 
     private BrokerConfig.Kafka kafka() {

@@ -145,7 +145,7 @@ public final class Settings {
             64 * KIB,
             64 * MIB,
             "16MiB",
-            "Maximum size of a batch or message. It is also the upper limit of the topic setting max.batch.bytes.");
+            "Maximum size of a batch or message, except for AMQP. It is also the upper limit of the topic setting max.batch.bytes.");
     public static final Setting<Long> MAX_RESPONSE_BYTES = Setting.bytes(
             "limits.max-response-bytes",
             64 * KIB,
@@ -444,6 +444,14 @@ public final class Settings {
             Duration.ofDays(365),
             "0s",
             "How long an AMQP client may keep a message without acknowledging it. After this time the broker closes the channel and requeues its messages. 0s means no limit.");
+    public static final Setting<Long> AMQP_MAX_MESSAGE_BYTES = Setting.bytes(
+            "amqp.max-message-bytes",
+            KIB,
+            128 * MIB,
+            AUTO,
+            "Maximum size of the body of an AMQP message. Use the same value on all brokers, and a heap of 16 times"
+                    + " this size. auto means 128MiB with a heap of 2GiB or more, and 64MiB with 1GiB. With a smaller"
+                    + " heap, or if limits.max-batch-bytes is changed, it means limits.max-batch-bytes minus 256KiB.");
     public static final Setting<Duration> AMQP_KEEP_DONE_TIME = Setting.duration(
             "amqp.keep-done-time",
             Duration.ofSeconds(1),
@@ -527,6 +535,7 @@ public final class Settings {
             AMQP_HEARTBEAT,
             AMQP_ACK_WINDOW,
             AMQP_CONSUMER_TIMEOUT,
+            AMQP_MAX_MESSAGE_BYTES,
             AMQP_KEEP_DONE_TIME,
             AMQP_KEEP_DONE_BYTES,
             SECURITY,

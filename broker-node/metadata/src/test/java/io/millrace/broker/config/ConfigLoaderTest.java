@@ -33,6 +33,7 @@ final class ConfigLoaderTest {
                         new BrokerConfig.Storage(2, 256L << 20, 1L << 30, 32L << 20, 8L << 20, Duration.ofDays(1)),
                         new BrokerConfig.Limits(
                                 16 << 20,
+                                64 << 20,
                                 4 << 20,
                                 (1L << 30) / 5,
                                 256,
@@ -218,5 +219,15 @@ final class ConfigLoaderTest {
         assertThatExceptionOfType(ConfigException.class)
                 .isThrownBy(() -> loader().file(Path.of("/no/such/file.yaml")))
                 .withMessageContaining("/no/such/file.yaml");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"512,16MiB,16128", "990,16MiB,65536", "1980,16MiB,131072", "32768,16MiB,131072", "4096,1MiB,768"})
+    void theAmqpMessageLimitFollowsTheHeap(long heapMib, String batch, int expectedKib) {
+        BrokerConfig config = new ConfigLoader(2, heapMib << 20)
+                .set("data-directory", "data")
+                .set("limits.max-batch-bytes", batch)
+                .load();
+        assertThat(config.limits().maxAmqpBodyBytes()).isEqualTo(expectedKib << 10);
     }
 }

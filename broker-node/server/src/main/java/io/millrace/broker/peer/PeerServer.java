@@ -3,6 +3,7 @@ package io.millrace.broker.peer;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.millrace.broker.cluster.Member;
+import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.tls.PeerTls;
 import io.millrace.common.Faults;
@@ -24,7 +25,9 @@ public final class PeerServer implements AutoCloseable {
     /** Version of the protocol between brokers. */
     static final int PROTOCOL = 1;
 
-    private static final int MAX_MESSAGE_BYTES = 8 << 20;
+    /** The largest request carries a direct reply to an AMQP client. */
+    private static final int MAX_MESSAGE_BYTES = BrokerConfig.Limits.LARGEST_BATCH_BYTES;
+
     private static final int MAX_CALLS_PER_CONNECTION = 64;
 
     private final PeerErrors errors;

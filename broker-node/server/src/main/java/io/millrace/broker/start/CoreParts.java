@@ -33,6 +33,7 @@ import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.produce.Appends;
+import io.millrace.broker.produce.BatchLimits;
 import io.millrace.broker.produce.DiskSpace;
 import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.PlainRecords;
@@ -130,6 +131,7 @@ public record CoreParts(
         Appends appends = new Appends(
                 partitions,
                 topics,
+                new BatchLimits(host.config().limits()),
                 diskSpace(host),
                 role.fullDisks(),
                 validation,

@@ -125,7 +125,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                         active.forwarding(),
                         host.brokerId(),
                         BuildVersion.text(),
-                        limits.maxBatchBytes(),
+                        // Other brokers forward AMQP messages through this port.
+                        active.forwarding() == null ? limits.maxBatchBytes() : limits.maxAmqpBatchBytes(),
                         limits.maxResponseBytes(),
                         limits.bytesInFlight() / 4,
                         limits.maxCallsPerConnection(),

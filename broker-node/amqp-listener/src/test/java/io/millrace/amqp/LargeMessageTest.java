@@ -1,0 +1,48 @@
+package io.millrace.amqp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.millrace.testing.FullStage;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Messages that exceed the largest batch of other protocols. */
+@FullStage
+@Timeout(180)
+final class LargeMessageTest {
+    private static Connection connect(AmqpBroker broker) throws Exception {
+        ConnectionFactory clients = broker.clients();
+        clients.setMaxInboundMessageBodySize(Integer.MAX_VALUE);
+        return clients.newConnection();
+    }
+
+    @Test
+    void aRaisedLimitAppliesToExistingQueuesAndItsMessagesOutliveIt(@TempDir Path directory) throws Exception {
+        byte[] body = new byte[65 << 20];
+        new Random(1).nextBytes(body);
+        try (AmqpBroker broker = AmqpBroker.start(directory);
+                Connection connection = connect(broker)) {
+            connection.createChannel().queueDeclare("large", true, false, false, null);
+        }
+        try (AmqpBroker broker = AmqpBroker.start(directory, "amqp.max-message-bytes=65MiB");
+                Connection connection = connect(broker)) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            channel.basicPublish("", "large", null, body);
+            channel.waitForConfirmsOrDie();
+        }
+        try (AmqpBroker broker = AmqpBroker.start(directory);
+                Connection connection = connect(broker)) {
+            assertThat(Arrays.mismatch(
+                            connection.createChannel().basicGet("large", true).getBody(), body))
+                    .isEqualTo(-1);
+        }
+    }
+}
