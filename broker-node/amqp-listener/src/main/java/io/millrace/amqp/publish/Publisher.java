@@ -48,6 +48,7 @@ public final class Publisher {
      */
     private final Admission batchMemory;
 
+    private final boolean mayForward;
     private final ReplyRoutes replies;
     private final DelayedTargets delayedTargets;
     private final FullQueues full = new FullQueues();
@@ -67,6 +68,7 @@ public final class Publisher {
         this.delayedTargets = new DelayedTargets(core.metadata(), calls);
         this.clock = clock;
         this.nanos = context.nanos();
+        this.mayForward = context.forwarding() != null;
         this.replies = new ReplyRoutes(core.partitions()::image, context);
     }
 
@@ -79,6 +81,19 @@ public final class Publisher {
         } catch (FaultException e) {
             throw AmqpException.preconditionFailed(e.fault().message());
         }
+    }
+
+    /**
+     * Returns the lane of complete messages. In a cluster it is not the one in which a leader admits forwarded batches:
+     * two brokers that publish to each other's queues would wait for each other's memory.
+     */
+    public Lane lane() {
+        return mayForward ? Lane.FORWARD : Lane.APPEND;
+    }
+
+    /** Returns the lane of messages that are still arriving, or wait for {@link #lane}. */
+    public Lane receiveLane() {
+        return mayForward ? Lane.FORWARD_RECEIVE : Lane.RECEIVE;
     }
 
     public ReplyRoutes replies() {

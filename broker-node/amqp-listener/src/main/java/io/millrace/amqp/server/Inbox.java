@@ -135,7 +135,14 @@ final class Inbox {
     void expect(long bytes) {
         expectedBytes += bytes;
         if (upload == null) {
-            upload = connection.services().admission().receive(connection.caller(), bytes, connection::evict);
+            upload = connection
+                    .services()
+                    .admission()
+                    .receive(
+                            connection.caller(),
+                            connection.services().publisher().receiveLane(),
+                            bytes,
+                            connection::evict);
         } else {
             upload.expect(bytes);
         }

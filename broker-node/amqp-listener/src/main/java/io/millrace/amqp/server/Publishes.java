@@ -78,9 +78,9 @@ final class Publishes {
 
         /** Returns the lane of the message's memory; null: it is dropped at once, or is a small reply. */
         @Nullable
-        Lane lane() {
+        Lane lane(Publisher publisher) {
             if (envelope.isRouted()) {
-                return Lane.APPEND;
+                return publisher.lane();
             }
             return method.mandatory() && bytes > Admission.SMALL_BYTES ? Lane.SOCKET : null;
         }
@@ -194,7 +194,7 @@ final class Publishes {
             transaction.add(take(route, null));
             return;
         }
-        Lane lane = route.lane();
+        Lane lane = route.lane(services.publisher());
         Grant grant = lane == null ? null : services.admission().tryAdmit(connection.caller(), lane, route.bytes());
         if (lane == null || grant != null) {
             send(take(route, grant));
@@ -227,7 +227,7 @@ final class Publishes {
         awaited = null;
         try {
             Route route = route();
-            if (route.lane() == lane) {
+            if (route.lane(services.publisher()) == lane) {
                 grant.settle(route.bytes());
                 send(take(route, grant));
             } else {

@@ -17,6 +17,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -27,10 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Direct reply-to in a cluster. The requester is at broker 1, and the responder at the same broker or another one. */
+/** Messages and direct replies that cross brokers. A requester is at broker 1. */
 @FullStage
 @Timeout(120)
-final class DirectReplyTest {
+final class ClusterPublishTest {
     private static TestCluster cluster;
 
     private final List<Connection> connections = new ArrayList<>();
@@ -129,5 +132,32 @@ final class DirectReplyTest {
         without.basicPublish("", "any", Requester.REQUEST, new byte[0]);
         assertThatThrownBy(() -> without.basicQos(1))
                 .hasStackTraceContaining("PRECONDITION_FAILED - the channel has no reply consumer");
+    }
+
+    /** Each message takes all the memory that its broker has for large ones. */
+    @Test
+    void brokersThatPublishToEachOthersQueuesDoNotDeadlock() throws Exception {
+        Channel declaring = at(1);
+        for (int i = 0; i < 3; i++) {
+            declaring.queueBind(declaring.queueDeclare().getQueue(), "amq.fanout", "");
+        }
+        byte[] body = new byte[6 << 20];
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            List<Future<Boolean>> confirms = new ArrayList<>();
+            for (Channel channel : List.of(at(1), at(2), at(3))) {
+                confirms.add(threads.submit(() -> {
+                    channel.confirmSelect();
+                    channel.basicPublish("amq.fanout", "", null, body);
+                    channel.basicPublish("amq.fanout", "", null, body);
+                    return channel.waitForConfirms();
+                }));
+            }
+            for (Future<Boolean> confirmed : confirms) {
+                assertThat(confirmed.get()).isTrue();
+            }
+        } finally {
+            threads.shutdownNow();
+        }
     }
 }
