@@ -13,7 +13,6 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Grant;
-import io.millrace.broker.admission.Lane;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -40,7 +39,7 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
         if (message.body().length > services.maxBodyBytes()) {
             throw Faults.invalid(
                     resource,
-                    "The body is larger than " + services.maxBodyBytes() + " bytes (limits.max-batch-bytes).");
+                    "The body is larger than " + services.maxBodyBytes() + " bytes (amqp.max-message-bytes).");
         }
         return calls.run(
                 caller,
@@ -50,6 +49,7 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
     }
 
     private CompletableFuture<Boolean> store(Caller caller, ExchangeMessage message) {
+        services.publisher().checkStorable(message.body().length);
         AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
         exchanges.checkPublish(message.exchange());
         Envelope envelope = Envelope.published(
@@ -71,7 +71,7 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
                     "",
                     "The message was not published, because a disk is full. Try again when there is space.");
         }
-        Grant memory = calls.admit(caller, Lane.APPEND, envelope.bytes() + message.body().length);
+        Grant memory = calls.admit(caller, services.publisher().lane(), envelope.bytes() + message.body().length);
         CompletableFuture<Boolean> stored = new CompletableFuture<>();
         services.publisher().publish(envelope, message.body(), fault -> {
             memory.close();
