@@ -173,7 +173,8 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     }
 
     private void start(PeerStreams peers, ShardPayloads payloads, Pull pull) {
-        var unused = peers.pull(pull.broker(), pull.id(), PULL_TIMEOUT_NANOS).whenComplete((payload, failure) -> {
+        long timeoutNanos = Math.max(PULL_TIMEOUT_NANOS, ShardPayloads.transferNanos(pull.length()));
+        var unused = peers.pull(pull.broker(), pull.id(), timeoutNanos).whenComplete((payload, failure) -> {
             if (payload != null) {
                 payloads.arrived(payload, nanos.getAsLong());
             }

@@ -67,7 +67,7 @@ public final class ShardPayloads {
     /** Maximum time that Raft's log writer waits for a payload. After it the log has failed. */
     private static final long ARRIVAL_SECONDS = 30;
 
-    /** More than the timeout of a pull, and less than {@link #ARRIVAL_SECONDS}. */
+    /** More than the timeout of a small pull, and less than {@link #ARRIVAL_SECONDS}. */
     private static final long ORPHAN_NANOS = 2_500_000_000L;
 
     /** Equals 4 MB/s. */
@@ -83,7 +83,7 @@ public final class ShardPayloads {
     }
 
     /** A request for a payload to a peer. */
-    record Pull(PayloadId id, int broker) {}
+    record Pull(PayloadId id, int broker, int length) {}
 
     private static final class Wanted {
         private final PayloadId id;
@@ -437,7 +437,7 @@ public final class ShardPayloads {
                         each.pulling = true;
                         underWay++;
                         bytesUnderWay += each.length;
-                        pulls.add(new Pull(each.id, broker));
+                        pulls.add(new Pull(each.id, broker, each.length));
                     }
                 }
             }
@@ -513,11 +513,15 @@ public final class ShardPayloads {
             if (first.payload != null) {
                 return false;
             }
-            return nowNanos - headSinceNanos
-                            > ORPHAN_NANOS + Math.min(first.length * SLOW_NANOS_PER_BYTE, MAX_TRANSFER_NANOS)
+            return nowNanos - headSinceNanos > ORPHAN_NANOS + transferNanos(first.length)
                     || members.others().stream()
                             .allMatch(broker -> first.without.contains(broker) || dead.contains(broker));
         }
+    }
+
+    /** Returns the time that a payload may take on a slow network. */
+    static long transferNanos(int length) {
+        return Math.min(length * SLOW_NANOS_PER_BYTE, MAX_TRANSFER_NANOS);
     }
 
     /** Returns the length of a payload that this replica has; -1: it does not have it. */
