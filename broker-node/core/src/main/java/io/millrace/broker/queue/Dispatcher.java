@@ -103,9 +103,17 @@ final class Dispatcher {
         return order > 0 || (order == 0 && (worker == active || leases.countOf(worker) > 0));
     }
 
+    /** Messages that were fetched singly do not count. */
     private boolean othersHaveMessages(Worker worker) {
-        return leases.countOf(worker) < leases.size()
-                || workers.all().stream().anyMatch(other -> other != worker && other.awaitsMessages());
+        int ofOthers = leases.size();
+        for (Worker other : workers.all()) {
+            if (other == worker || other.isFetching()) {
+                ofOthers -= leases.countOf(other);
+            } else if (other.awaitsMessages()) {
+                return true;
+            }
+        }
+        return ofOthers > 0;
     }
 
     private boolean awaitsUnclaimedLease() {

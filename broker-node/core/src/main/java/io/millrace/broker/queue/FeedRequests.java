@@ -3,6 +3,7 @@ package io.millrace.broker.queue;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.broker.queue.source.RowWatch;
+import io.millrace.broker.queue.worker.PullTurns;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.replication.state.queue.QueueChange;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -39,6 +41,7 @@ final class FeedRequests {
     private final KnownRecords known;
     private final LogScan scan;
     private final QueueWriter writer;
+    private final PullTurns turns;
     private final Map<Worker, Waiter> pulls = new LinkedHashMap<>();
     private final List<Waiter> countsDue = new ArrayList<>();
     private final Deque<CompletableFuture<Long>> purges = new ArrayDeque<>();
@@ -68,6 +71,7 @@ final class FeedRequests {
         this.known = known;
         this.scan = scan;
         this.writer = writer;
+        this.turns = new PullTurns(queue.workers());
     }
 
     private <T> CompletableFuture<T> newAnswer() {
@@ -92,7 +96,8 @@ final class FeedRequests {
 
     void pull(Worker worker, int messages, long bytes) {
         long end = counts.logEnd();
-        pulls.put(worker, new Waiter(() -> feed.hasRead(end), worker.pull(messages, bytes, end)));
+        IntConsumer start = worker.pull(messages, bytes, end);
+        pulls.put(worker, new Waiter(() -> feed.hasRead(end), () -> start.accept(turns.share(worker, feed.waiting()))));
         feed.turn();
     }
 
@@ -113,9 +118,9 @@ final class FeedRequests {
                     worker.endPull(feed.waiting() + Math.max(0, unread));
                 }
             }
-            if (hasReady) {
-                worker.available();
-            }
+        }
+        if (turns.invite(hasReady ? feed.waiting() : 0, now)) {
+            feed.turnAt(now + PullTurns.PATIENCE_NANOS);
         }
     }
 

@@ -60,6 +60,7 @@ final class LiveQueue {
 
     private final UUID topic;
     private final boolean isStrict;
+    private final boolean isSingleActive;
     private final Shared shared;
     private final Partitions partitions;
     private final CoordinatorThread thread;
@@ -108,6 +109,7 @@ final class LiveQueue {
         this.isStrict = StrictQueues.areOn(topic);
         this.indexes = settings -> StrictQueues.isIndexed(topic, settings);
         this.isIndexed = indexes.test(entry.settings());
+        this.isSingleActive = StrictQueues.hasSingleActiveConsumer(topic);
         this.entry = entry;
         this.shared = shared;
         this.partitions = shared.partitions();
@@ -136,6 +138,10 @@ final class LiveQueue {
 
     boolean isStrict() {
         return isStrict;
+    }
+
+    boolean hasSingleActiveConsumer() {
+        return isSingleActive;
     }
 
     DeliveryCounts counts() {

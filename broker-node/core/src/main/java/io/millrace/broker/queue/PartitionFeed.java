@@ -126,7 +126,7 @@ public final class PartitionFeed {
     }
 
     private Dispatcher.Mode mode() {
-        if (StrictQueues.hasSingleActiveConsumer(place.topic())) {
+        if (queue.hasSingleActiveConsumer()) {
             return Dispatcher.Mode.SINGLE_ACTIVE;
         }
         return isStrict ? Dispatcher.Mode.ORDERED : Dispatcher.Mode.ALL;
@@ -305,12 +305,16 @@ public final class PartitionFeed {
     }
 
     private void wakeUp(long now) {
-        long next = Leases.sooner(
+        turnAt(Leases.sooner(
                 Leases.sooner(leases.nextEndNanos(), nextLaterNanos(now)),
-                Leases.sooner(backlog.nextDueNanos(), backlog.nextExpiryNanos()));
+                Leases.sooner(backlog.nextDueNanos(), backlog.nextExpiryNanos())));
+    }
+
+    /** Schedules a turn, unless an earlier one is scheduled. */
+    void turnAt(long next) {
         if (next != Leases.NEVER && (wakeNanos == Leases.NEVER || next - wakeNanos < 0)) {
             wakeNanos = next;
-            thread.after(next - now, () -> {
+            thread.after(next - thread.nanos(), () -> {
                 if (wakeNanos == next) {
                     wakeNanos = Leases.NEVER;
                 }

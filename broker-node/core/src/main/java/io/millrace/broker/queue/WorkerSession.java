@@ -57,14 +57,11 @@ final class WorkerSession implements QueueDispatch.Session {
     /** Joins the queue. Called on the queues' thread, before all other calls run. */
     void begin(LiveQueue joined, UUID id) {
         queue = joined;
-        if (!joined.workers().admits(id, options)) {
+        String refusal = refusal(joined, id);
+        if (refusal != null) {
             isClosed = true;
-            line.end(Fault.of(
-                    ErrorCode.QUEUE_IN_EXCLUSIVE_USE,
-                    joined.resource(),
-                    options.isExclusive()
-                            ? "The queue already has a consumer, so it cannot get an exclusive one. Cancel the others first."
-                            : "The queue has an exclusive consumer. Try again after it is cancelled."));
+            joined.scheduleCheck(); // it may have been activated for this session
+            line.end(Fault.of(ErrorCode.QUEUE_IN_EXCLUSIVE_USE, joined.resource(), refusal));
             return;
         }
         Worker known = joined.join(id, options, line);
@@ -82,6 +79,18 @@ final class WorkerSession implements QueueDispatch.Session {
                 }
             });
         }
+    }
+
+    private @Nullable String refusal(LiveQueue joined, UUID id) {
+        if (options.isExclusive() && joined.hasSingleActiveConsumer()) {
+            return "A queue with a single active consumer cannot have an exclusive one. Omit the exclusive option.";
+        }
+        if (joined.workers().admits(id, options)) {
+            return null;
+        }
+        return options.isExclusive()
+                ? "The queue already has a consumer, so it cannot get an exclusive one. Cancel the others first."
+                : "The queue has an exclusive consumer. Try again after it is cancelled.";
     }
 
     /** Runs the waiting calls of a listener, if its feed is loaded. */

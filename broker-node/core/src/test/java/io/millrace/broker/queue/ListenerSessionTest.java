@@ -212,6 +212,17 @@ final class ListenerSessionTest {
     }
 
     @Test
+    void aFetchedMessageDoesNotHoldUpTheSingleActiveConsumer() throws Exception {
+        singleActive();
+        assertThat(rig.worker(WorkerOptions.consumer(0, true)).notice()).isEqualTo("QUEUE_IN_EXCLUSIVE_USE");
+        publish(2);
+        Hands getter = rig.worker(WorkerOptions.POLLING_LISTENER);
+        getter.session.pull(1, 1);
+        expect(getter, 0, 1);
+        expect(consumer(0).credit(1), 1, 1);
+    }
+
+    @Test
     void theConsumerThatClaimsItsLeasesStaysActiveUnderANewLeader() throws Exception {
         singleActive();
         Hands active = consumer(0).credit(1);

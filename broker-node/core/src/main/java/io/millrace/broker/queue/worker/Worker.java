@@ -4,6 +4,7 @@ import com.google.common.math.LongMath;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A worker of a queue, across all its streams to this broker. Used on the queues' thread. */
@@ -44,6 +45,12 @@ public final class Worker {
     private Pull pull = Pull.NONE;
     private long pullEnd;
 
+    /** The messages that the last pull of this stream asked for; 0: there was none. */
+    private int pullSize;
+
+    private boolean isPullCapped;
+    private long invitedNanos;
+
     /** Whether the last pull got fewer messages than it asked for. */
     private boolean isPullUnfilled;
 
@@ -64,7 +71,9 @@ public final class Worker {
         WAITING,
         ACTIVE,
         /** The worker is to be told when a message is ready. */
-        ANSWERED
+        ANSWERED,
+        /** The worker was told so, and its next pull is expected. */
+        INVITED
     }
 
     public Worker(UUID session, WorkerListener line) {
@@ -98,6 +107,7 @@ public final class Worker {
 
     private void streamEnded() {
         stranded = onTheWay;
+        pullSize = 0;
         pull = Pull.NONE;
         isDraining = false;
         onArrival = null;
@@ -183,19 +193,21 @@ public final class Worker {
     }
 
     /**
-     * Begins a pull, and returns the task that grants its credit.
+     * Begins a pull, and returns the task that grants its credit, up to a number of messages.
      *
      * @param end the pull waits for the records below this offset
      */
-    public Runnable pull(int pulledMessages, long pulledBytes, long end) {
+    public IntConsumer pull(int pulledMessages, long pulledBytes, long end) {
         voidCredit();
         pull = Pull.WAITING;
         pullEnd = end;
+        pullSize = pulledMessages;
         int begunIn = period;
-        return () -> {
+        return most -> {
             if (begunIn == period && pull == Pull.WAITING) {
                 pull = Pull.ACTIVE;
-                credit(pulledMessages, pulledBytes);
+                isPullCapped = most < pulledMessages;
+                credit(Math.min(most, pulledMessages), pulledBytes);
             }
         };
     }
@@ -211,18 +223,43 @@ public final class Worker {
 
     /** Voids the rest of a pull, and answers it. */
     public void endPull(long ready) {
-        isPullUnfilled = messages > 0 && isConsumer();
+        isPullUnfilled = (messages > 0 || isPullCapped) && isConsumer();
         voidCredit();
         pull = Pull.ANSWERED;
         line.pulled(ready);
     }
 
-    /** Tells the worker that a message is ready, once after each pull. */
-    public void available() {
-        if (pull == Pull.ANSWERED && isEligible) {
-            pull = Pull.NONE;
-            line.available();
-        }
+    int pullSize() {
+        return pullSize;
+    }
+
+    /** Whether the worker fetches single messages, unlike a cancelled consumer that only settles. */
+    public boolean isFetching() {
+        return options.isPolling() && pullSize > 0;
+    }
+
+    /** Whether the worker pulls again only after it is told that a message is ready. */
+    boolean awaitsInvitation() {
+        return pull == Pull.ANSWERED && isEligible;
+    }
+
+    /** Whether a pull of the worker is expected, or has no credit yet. */
+    boolean isAboutToPull() {
+        return (pull == Pull.INVITED || pull == Pull.WAITING) && isEligible;
+    }
+
+    /** Tells the worker that a message is ready. */
+    void invite(long nowNanos) {
+        pull = Pull.INVITED;
+        invitedNanos = nowNanos;
+        line.available();
+    }
+
+    /** Stops expecting a pull if the worker was invited at a time or earlier. Returns whether it was. */
+    boolean lapse(long nanos) {
+        boolean isLapsed = pull == Pull.INVITED && invitedNanos - nanos <= 0;
+        pull = isLapsed ? Pull.NONE : pull;
+        return isLapsed;
     }
 
     /** Voids all credit. The worker is notified when no message is on its way to it. */
