@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.StartAt;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -133,7 +136,9 @@ final class PrioritiesAndLimitsTest extends BrokerFixture {
         publish(1, 3);
         channel.basicReject(held.getEnvelope().getDeliveryTag(), true);
 
-        assertReceives(consume(dead, true), List.of(0));
+        GetResponse letter = await().atMost(PATIENCE).until(() -> channel.basicGet(dead, true), got -> got != null);
+        assertThat(letter.getBody()).isEqualTo(body(0));
+        assertThat(letter.getProps().getHeaders().get("x-first-death-reason")).hasToString("maxlen");
         assertReceives(consume(queue, true), List.of(1, 2));
     }
 
@@ -254,6 +259,21 @@ final class PrioritiesAndLimitsTest extends BrokerFixture {
         assertThat(channel.messageCount(queue)).isEqualTo(6_000);
         assertThat(channel.queuePurge(queue).getMessageCount()).isEqualTo(6_000);
         assertThat(channel.queueDelete(queue, false, true).getMessageCount()).isZero();
+    }
+
+    /** A broker that does not lead the queue purges in the same way. */
+    @Test
+    void aDelayedMessageOutlastsAPurgeUpToAnOffset() throws Exception {
+        declare(Map.of());
+        publishDelayed(7, 3_600_000);
+        publish(0, 2);
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
+            await().atMost(PATIENCE).until(() -> client.queues().planPurge(queue, StartAt.offset(3)) == 2);
+            assertThat(client.queues().purge(queue, StartAt.offset(3))).isEqualTo(2);
+            client.queues().postpone(queue, 0, 0, Duration.ofMillis(1));
+        }
+
+        assertReceives(consume(queue, true), List.of(7));
     }
 
     @Test

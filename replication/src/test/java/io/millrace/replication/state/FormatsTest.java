@@ -202,6 +202,12 @@ class FormatsTest {
                     .<ShardCommand<?>>map(change -> new ShardCommand.OnQueue(Histories.partition(3), MEMBER, change))
                     .toList());
 
+    /** Requires formats 3. */
+    private static final EntryHeader PURGE_KEEPING_DELAYED = new EntryHeader(
+            HEADER.timeMicros(),
+            List.of(),
+            List.of(new ShardCommand.OnQueue(Histories.partition(3), MEMBER, new QueueChange.Purge(10, true))));
+
     private static final long HIGH = 0x0102_0304_0506_0708L;
     private static final long LOW = 0x090a_0b0c_0d0e_0f10L;
 
@@ -243,6 +249,7 @@ class FormatsTest {
         all.put("entry-trim", HeaderCodec.encode(TRIM));
         all.put("entry-queues", HeaderCodec.encode(ON_QUEUES));
         all.put("entry-queues-newer", HeaderCodec.encode(ON_QUEUES_NEWER));
+        all.put("entry-queues-purge", HeaderCodec.encode(PURGE_KEEPING_DELAYED));
         all.put("group", GroupRow.encode(A_GROUP));
         all.put("owner", OwnershipRow.encode(OWNED));
         all.put("owner-none", OwnershipRow.encode(FREE));
@@ -312,6 +319,7 @@ class FormatsTest {
         assertThat(HeaderCodec.decode(bytes(golden, "entry-trim"))).isEqualTo(TRIM);
         assertThat(HeaderCodec.decode(bytes(golden, "entry-queues"))).isEqualTo(ON_QUEUES);
         assertThat(HeaderCodec.decode(bytes(golden, "entry-queues-newer"))).isEqualTo(ON_QUEUES_NEWER);
+        assertThat(HeaderCodec.decode(bytes(golden, "entry-queues-purge"))).isEqualTo(PURGE_KEEPING_DELAYED);
         assertThat(HeaderCodec.decode(bytes(golden(3), "entry-header"))).isEqualTo(HEADER);
         Map<String, byte[]> golden2 = golden(2);
         assertThat(HeaderCodec.decode(bytes(golden2, "entry-header"))).isEqualTo(HEADER_2);

@@ -32,6 +32,22 @@ final class DeclarationTest {
     }
 
     @Test
+    void theStoredFormOfAnExactQueueNeverChanges() {
+        Map<String, String> stored = Map.of(
+                "queue.strict", "true",
+                "queue.exact", "true",
+                "amqp.durable", "true",
+                "amqp.exclusive", "false",
+                "amqp.auto-delete", "false",
+                "amqp.argument.x-single-active-consumer", "bool:true");
+        Declaration exact = declared(Map.of("x-single-active-consumer", true)).forNewQueue(Formats.THIRD);
+
+        assertThat(exact.stored()).isEqualTo(stored);
+        assertThat(Declaration.ofStored(stored)).isEqualTo(exact);
+        assertThat(created(Formats.SECOND, Map.of()).stored()).doesNotContainKey("queue.exact");
+    }
+
+    @Test
     void anOldQueueWithMoreThan255PrioritiesCanBeDeclaredAgain() {
         Declaration old = Declaration.ofStored(Map.of("amqp.argument.x-max-priority", "signedint:1000"));
 

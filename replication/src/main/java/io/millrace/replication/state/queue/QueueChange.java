@@ -154,6 +154,12 @@ public sealed interface QueueChange {
         public Purge(long to) {
             this(to, false);
         }
+
+        /** Whether a record with a row is discarded at a shard time. */
+        public boolean discards(QueueRecord record, long timeMicros) {
+            boolean isKept = keepsDelayed && record.isLater() && record.dueMicros() > timeMicros;
+            return record.offset() < to && record.state() == QueueRecord.State.READY && !isKept;
+        }
     }
 
     /**

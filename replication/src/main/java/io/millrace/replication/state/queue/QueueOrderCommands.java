@@ -110,8 +110,7 @@ final class QueueOrderCommands {
         long to = Math.min(purge.to(), open.logEnd());
         List<QueueRecord> waiting = new ArrayList<>();
         QueueRows.goingOn(open.rows(), open.keys(), 0, record -> {
-            boolean isKept = purge.keepsDelayed() && record.isLater() && record.dueMicros() > open.timeMicros();
-            if (record.offset() < to && record.state() == State.READY && !isKept) {
+            if (record.offset() < to && purge.discards(record, open.timeMicros())) {
                 waiting.add(record);
             }
             return record.offset() < to && waiting.size() < MAX_ROWS;

@@ -3,6 +3,7 @@ package io.millrace.broker.queue.admin;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fetch.Fetches.StartPoint;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
@@ -10,11 +11,11 @@ import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueMark;
-import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Rewinds a queue to an earlier offset of its topic, or purges its waiting messages, also while workers are active.
@@ -80,18 +81,21 @@ public record QueueHistory(QueueAdmin admin) {
     private long purgeEach(
             Caller caller, String queue, int partition, StartPoint before, boolean dryRun, long deadlineNanos) {
         Named known = admin.get(caller, queue);
+        boolean keepsDelayed =
+                StrictQueues.isIndexed(known.topic(), known.queue().settings())
+                        && StrictQueues.keepLeasedInPurge(admin.partitions().image());
         long purged = 0;
         for (int number : QueueAdmin.numbers(known, partition)) {
             Shard shard = admin.replica(known, number);
             PartitionId id = new PartitionId(known.topic().id(), number);
-            long offset = offset(shard, id, before);
+            QueueChange.Purge purge = new QueueChange.Purge(offset(shard, id, before), keepsDelayed);
             if (dryRun) {
-                purged += waiting(shard, id, known.queue().id(), offset);
+                purged += waiting(shard, id, known.queue().id(), purge);
                 continue;
             }
             boolean isMore = true;
             while (isMore) {
-                QueueResult result = execute(known, shard, id, new QueueChange.Purge(offset), deadlineNanos);
+                QueueResult result = execute(known, shard, id, purge, deadlineNanos);
                 isMore = false;
                 if (result instanceof QueueResult.Purged some) {
                     purged += some.records();
@@ -111,15 +115,16 @@ public record QueueHistory(QueueAdmin admin) {
     }
 
     /** Counts waiting messages, without those that may be with workers. */
-    private static long waiting(Shard shard, PartitionId id, UUID queue, long to) {
+    private static long waiting(Shard shard, PartitionId id, UUID queue, QueueChange.Purge purge) {
         QueueMark mark = shard.queues().mark(id, queue);
         PartitionStatus status = shard.partition(id);
         if (mark == null || status == null) {
             return 0;
         }
-        long end = Math.min(to, status.logEnd());
+        long end = Math.min(purge.to(), status.logEnd());
+        long nowMicros = TimeUnit.MILLISECONDS.toMicros(shard.nowMillis());
         long returned = shard.queues().goingOn(id, queue, 0, Integer.MAX_VALUE).stream()
-                .filter(record -> record.offset() < end && record.state() == QueueRecord.State.READY)
+                .filter(record -> purge.discards(record, nowMicros))
                 .count();
         return end <= mark.horizon()
                 ? returned
