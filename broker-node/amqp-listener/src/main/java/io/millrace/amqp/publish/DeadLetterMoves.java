@@ -244,8 +244,10 @@ public final class DeadLetterMoves {
         if (state.state() == QueueRecord.State.EXPIRED) {
             return queue.declared().isAlwaysFull() ? Reason.MAXLEN : Reason.EXPIRED;
         }
-        Kind ended = state.ended();
-        // A message that no client had can only be dead because the queue was too long.
-        return ended == null ? Reason.MAXLEN : ended == Kind.REJECT ? Reason.REJECTED : Reason.DELIVERY_LIMIT;
+        if (state.ended() == Kind.REJECT) {
+            return Reason.REJECTED;
+        }
+        int limit = queue.entry().settings().maxFailures();
+        return limit > 0 && state.failures() >= limit ? Reason.DELIVERY_LIMIT : Reason.MAXLEN;
     }
 }
