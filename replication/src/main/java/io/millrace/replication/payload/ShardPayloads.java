@@ -64,16 +64,21 @@ public final class ShardPayloads {
 
     private static final long RETRY_NANOS = 50_000_000;
 
-    /** Maximum time that Raft's log writer waits for a payload. After it the log has failed. */
-    private static final long ARRIVAL_SECONDS = 30;
+    /**
+     * Maximum time that Raft's log writer waits for a payload. After it the log has failed, and the broker halts. A
+     * missing payload normally ends the wait by a reopening of the replica, but a broker reopens one replica at a time.
+     */
+    private static final long ARRIVAL_MINUTES = 10;
 
-    /** More than the timeout of a small pull, and less than {@link #ARRIVAL_SECONDS}. */
+    private static final long ARRIVAL_CHECK_MILLIS = 100;
+
+    /** More than the timeout of a small pull. */
     private static final long ORPHAN_NANOS = 2_500_000_000L;
 
     /** Equals 4 MB/s. */
     private static final long SLOW_NANOS_PER_BYTE = 250;
 
-    /** Keeps the wait for the largest payloads below {@link #ARRIVAL_SECONDS}. */
+    /** Limits how long the largest payloads can block a log. */
     private static final long MAX_TRANSFER_NANOS = 20_000_000_000L;
 
     /** Locates applied payloads. */
@@ -112,6 +117,7 @@ public final class ShardPayloads {
     private final FrameLog shardLog;
     private final Applied applied;
     private final PayloadFsync fsync;
+    private final LongSupplier nanos;
     private final Object lock = new Object();
 
     @GuardedBy("lock")
@@ -149,6 +155,7 @@ public final class ShardPayloads {
         this.fsync = new PayloadFsync(shard, shardLog::flush, nanos);
         this.shardLog = shardLog;
         this.applied = applied;
+        this.nanos = nanos;
     }
 
     public int shard() {
@@ -340,7 +347,7 @@ public final class ShardPayloads {
      * Makes the payloads of the entries up to {@code raftIndex} durable. Called by Raft's log writer. It blocks until
      * they have arrived, but the fsync may continue after the return: see {@link PayloadFsync}.
      *
-     * @throws IOException if the shard closes, or a payload is still missing after {@link #ARRIVAL_SECONDS}
+     * @throws IOException if the shard closes, or a payload is still missing after {@link #ARRIVAL_MINUTES}
      */
     public CompletableFuture<Void> flush(long raftIndex) throws IOException {
         while (true) {
@@ -365,15 +372,21 @@ public final class ShardPayloads {
     }
 
     private void await(Wanted missing) throws IOException {
-        try {
-            missing.future.get(ARRIVAL_SECONDS, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while waiting for the payload " + missing.id);
-        } catch (ExecutionException e) {
-            throw closing();
-        } catch (TimeoutException e) {
-            throw new IOException("timed out waiting for the payload " + missing.id, e);
+        long startNanos = nanos.getAsLong();
+        while (true) {
+            try {
+                missing.future.get(ARRIVAL_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                return;
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("interrupted while waiting for the payload " + missing.id);
+            } catch (ExecutionException e) {
+                throw closing();
+            } catch (TimeoutException e) {
+                if (nanos.getAsLong() - startNanos > TimeUnit.MINUTES.toNanos(ARRIVAL_MINUTES)) {
+                    throw new IOException("timed out waiting for the payload " + missing.id, e);
+                }
+            }
         }
     }
 

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -120,6 +121,21 @@ class ShardPayloadsTest {
             payloads.arrived(new Received(id(7), CRC, BYTES), 0);
             flush.get(20, TimeUnit.SECONDS);
             assertThat(log.find(3, 7)).isNotNull();
+        }
+    }
+
+    @Test
+    void aFlushWaitsLongEnoughForOtherReplicasToBeReopenedFirst(@TempDir Path directory) {
+        try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
+            AtomicLong nanos = new AtomicLong();
+            ShardPayloads payloads = new ShardPayloads(1, log, (term, index) -> null, nanos::get);
+            var unused = payloads.expect(id(7), 4, CRC, true, 0);
+            FutureTask<Void> flush = blockedFlush(payloads, 7);
+
+            nanos.set(TimeUnit.MINUTES.toNanos(5));
+            assertThatThrownBy(() -> flush.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+            nanos.set(TimeUnit.MINUTES.toNanos(11));
+            assertThatThrownBy(() -> flush.get(20, TimeUnit.SECONDS)).hasMessageContaining("timed out waiting");
         }
     }
 
