@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -56,7 +57,11 @@ final class WordingTest {
         Map<String, Integer> counts = new TreeMap<>();
         for (Path source : sources()) {
             String text = Files.readString(source);
+            String lowerCase = text.toLowerCase(Locale.ROOT);
             for (String word : words) {
+                if (!Stream.of(word.split(" ")).allMatch(lowerCase::contains)) {
+                    continue; // much faster than the pattern
+                }
                 Pattern pattern = Pattern.compile(
                         "\\b" + word.replace(" ", "\\s+(?:\\*\\s+)?") + "\\b", Pattern.CASE_INSENSITIVE);
                 counts.merge(word, (int) pattern.matcher(text).results().count(), Integer::sum);

@@ -121,7 +121,7 @@ public record Envelope(AmqpExchanges exchanges, Head head, List<Target> targets,
         return !targets.isEmpty() || !replies.isEmpty();
     }
 
-    /** Whether the message is a request that asks for a direct reply. */
+    /** Whether the message is a request that expects a direct reply. */
     public boolean wantsDirectReply() {
         return ReplyAddress.PSEUDO_QUEUE.equals(head.read().replyTo());
     }

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The header with which a message asks a delayed message exchange for a delay. */
+/** The header with which a message requests a delay from a delayed message exchange. */
 public final class Delay {
     public static final String HEADER = "x-delay";
 

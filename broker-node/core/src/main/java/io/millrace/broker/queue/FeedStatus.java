@@ -61,7 +61,7 @@ record FeedStatus(
         return scan.isAtEnd() && !isRewinding ? QueueReason.ALL_DONE : QueueReason.BEING_DELIVERED;
     }
 
-    /** Asks the partition, since the scan is notified of new records later than their publisher. */
+    /** Queries the partition, since the scan is notified of new records later than their publisher. */
     private boolean hasUnread() {
         try {
             PartitionStatus status = place.shard().partition(place.id());

@@ -289,7 +289,7 @@ public final class QueueDispatch {
      * the next leader finds no lease that no worker knows of.
      */
     public CompletableFuture<?> suspend(int shard) {
-        thread.run(() -> suspended.add(shard)); // also if the caller gives up the future
+        thread.run(() -> suspended.add(shard)); // also if the caller abandons the future
         return thread.call(() -> {
             return CompletableFuture.allOf(live.values().stream()
                     .flatMap(queue -> queue.feedsOn(shard))

@@ -55,7 +55,7 @@ public final class AppendLease {
     }
 
     /**
-     * Asks for the lease of the next append, if that begins at an offset. No earlier record may be ready.
+     * Requests the lease of the next append, if that begins at an offset. No earlier record may be ready.
      *
      * @param messages the maximum number of records; positive
      * @param horizon the queue's horizon before the lease

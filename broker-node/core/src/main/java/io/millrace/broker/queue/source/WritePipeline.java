@@ -198,7 +198,7 @@ public final class WritePipeline {
         }
     }
 
-    /** Gives up the refused commands, after the log was closed. Those in flight still take effect. */
+    /** Fails the refused commands, after the log was closed. Those in flight still take effect. */
     public void close() {
         repeat.cancel();
         slots.stream().filter(Slot::awaitsRepeat).forEach(slot -> decide(slot, slot.fault));
