@@ -104,6 +104,15 @@ class ManagementApiTest {
     }
 
     @Test
+    void aGetStopsBeforeTheMessageThatWouldExceedTheResponseLimit() throws Exception {
+        api.expect(201, "PUT queues/%2F/pair", "");
+        api.publish(200, "pair", "x".repeat(2_500_001), "{}");
+        api.publish(200, "pair", "x".repeat(2_500_002), "{}");
+        assertThat(api.take(200, "pair", "ack_requeue_false", 2).length()).isBetween(2_500_001, 3 << 20);
+        assertThat(api.take(200, "pair", "ack_requeue_false", 2)).contains("'payload_bytes':2500002");
+    }
+
+    @Test
     void aClientOfAnotherBrokerIsListedAndClosed() throws Exception {
         Connection connection = connect();
         Channel channel = connection.createChannel();

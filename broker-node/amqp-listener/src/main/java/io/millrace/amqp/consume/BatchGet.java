@@ -113,6 +113,12 @@ public final class BatchGet implements QueueWorker.Client {
             return;
         }
         for (Arrived one : messages) {
+            // Any byte credit admits one more message, which may not fit into the response.
+            if (!taken.isEmpty() && takenBytes + one.held().bytes() > MessageRequest.MAX_BYTES) {
+                takenBytes = MessageRequest.MAX_BYTES + 1;
+                worker.release(List.of(one));
+                continue;
+            }
             one.memory().close();
             taken.add(one.held());
             takenBytes += one.held().bytes();
