@@ -96,7 +96,8 @@ data-directory: /var/lib/millrace
 # Interval between the starts of two scrub passes. If a pass takes longer, the next one starts immediately.
 #storage.scrub-interval: 1d
 
-# Maximum size of a batch or message. It is also the upper limit of the topic setting max.batch.bytes.
+# Maximum size of a batch or message, except for AMQP. It is also the upper limit of the topic setting
+# max.batch.bytes.
 #limits.max-batch-bytes: 16MiB
 
 # Maximum size of the record data in a fetch response, even if the client requests more. The first batch is
@@ -247,6 +248,11 @@ data-directory: /var/lib/millrace
 # How long an AMQP client may keep a message without acknowledging it. After this time the broker closes the
 # channel and requeues its messages. 0s means no limit.
 #amqp.consumer-timeout: 0s
+
+# Maximum size of the body of an AMQP message. Use the same value on all brokers, and a heap of 16 times this
+# size. auto means 128MiB with a heap of 2GiB or more, and 64MiB with 1GiB. With a smaller heap, or if
+# limits.max-batch-bytes is changed, it means limits.max-batch-bytes minus 256KiB.
+#amqp.max-message-bytes: auto
 
 # How long a new AMQP queue retains completed messages for replay, measured from when they were published.
 # Messages that are not completed are always retained.

@@ -47,6 +47,6 @@ public interface ChannelHost extends WorkerHost {
     /** Sends {@code basic.get-ok}. */
     void answerGet(long deliveryTag, Arrived message, long ready, WriteListener listener);
 
-    /** Tells the client that the broker has cancelled a consumer. */
+    /** Notifies the client that the broker has cancelled a consumer. */
     void cancelled(String consumerTag);
 }

@@ -67,7 +67,7 @@ final class LeaseKeeper {
         }
     }
 
-    /** Extends all leases. On a new stream, that also tells the leader who has them. */
+    /** Extends all leases. On a new stream, that also shows the leader who has them. */
     void extend() {
         Extension extension = new Extension(held.size());
         clock.requested(extension.sentNanos);

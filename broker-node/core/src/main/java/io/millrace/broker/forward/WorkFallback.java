@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 
 /**
  * Translates a listener's Work stream for a leader of an earlier release. There, credit is a request of its own, and a
- * pull is credit that is drained after a moment. Requests wait for the Welcome, which tells the leader's release. Not
+ * pull is credit that is drained after a moment. Requests wait for the Welcome, which shows the leader's release. Not
  * thread safe.
  */
 final class WorkFallback {

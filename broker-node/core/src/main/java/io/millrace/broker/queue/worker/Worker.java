@@ -248,7 +248,7 @@ public final class Worker {
         return (pull == Pull.INVITED || pull == Pull.WAITING) && isEligible;
     }
 
-    /** Tells the worker that a message is ready. */
+    /** Notifies the worker that a message is ready. */
     void invite(long nowNanos) {
         pull = Pull.INVITED;
         invitedNanos = nowNanos;
