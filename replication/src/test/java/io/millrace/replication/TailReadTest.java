@@ -31,6 +31,7 @@ import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.testing.Seeds;
 import io.millrace.time.Time;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -301,6 +302,9 @@ class TailReadTest {
                         log.read(extent, 0, bytes);
                         bytes.put(extent.length() - 1, (byte) ~bytes.get(extent.length() - 1));
                         return new LentBytes(List.of(bytes.flip()), () -> {});
+                    }
+                    if (method.getName().equals("copyFromMemory")) {
+                        return InvocationHandler.invokeDefault(proxy, method, arguments);
                     }
                     try {
                         return method.invoke(log, arguments);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The methods of a channel that receive and settle messages. While one of them waits for a queue, the connection's other
- * channels go on. Used on the event loop.
+ * channels continue. Used on the event loop.
  */
 final class ConsumerMethods {
     private static final String PRIORITY = "x-priority";
