@@ -86,7 +86,7 @@ public final class PartitionFeed {
 
     private boolean isAnnounced;
 
-    /** Calls of {@link #delivered} that wait for records that were leased with their append. Dispatch goes on meanwhile. */
+    /** Calls of {@link #delivered} that wait for records that were leased with their append. Dispatch continues. */
     private final List<Runnable> suspensions = new ArrayList<>();
 
     /** The outbox's count when unused memory was last released. That waits for the turn after a lease. */

@@ -159,7 +159,7 @@ final class QueueWriter {
         return !pipeline.isRepeating();
     }
 
-    /** Whether so many changes wait that no more records should be read. */
+    /** Whether reading should pause, because too many changes are waiting. */
     boolean isBehind() {
         return drafts.size() >= MANY_DRAFTS;
     }
