@@ -77,6 +77,7 @@
     <test.excluded>full</test.excluded>
     <it.excluded>full</it.excluded>
     <test.reports>reports</test.reports>
+    <test.forks>2</test.forks>
 
     <!-- Forked test JVMs. JaCoCo fills argLine (profile "coverage"); the profile "jdk24" fills jdk.test.args. -->
     <argLine/>
@@ -425,8 +426,7 @@
             <excludedGroups>${test.excluded}</excludedGroups>
             <reportsDirectory>${project.build.directory}/surefire-${test.reports}</reportsDirectory>
             <trimStackTrace>false</trimStackTrace>
-            <!-- Tests with several brokers wait more than they work. -->
-            <forkCount>3</forkCount>
+            <forkCount>${test.forks}</forkCount>
             <systemPropertyVariables>
               <millrace.test.fork>${surefire.forkNumber}</millrace.test.fork>
             </systemPropertyVariables>
@@ -637,6 +637,8 @@
         <test.excluded/>
         <it.excluded/>
         <test.reports>full-reports</test.reports>
+        <!-- Tests with several brokers wait more than they work. -->
+        <test.forks>3</test.forks>
       </properties>
     </profile>
     <profile>

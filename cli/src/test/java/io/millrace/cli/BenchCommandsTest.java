@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(60)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class BenchCommandsTest {
     private final FakeTerminal fake = new FakeTerminal();
 
@@ -26,7 +27,6 @@ class BenchCommandsTest {
     }
 
     @Test
-    @FullStage
     void measuresAppendsInATopicOfItsOwn(Sandbox millrace) {
         assertThat(run(millrace, "produce", "--partitions", "2", "--clients", "2", "--warm-up", "0.2"))
                 .as(fake.err())

@@ -8,6 +8,7 @@ import io.millrace.cli.command.ZoneOption;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.StartAt;
 import io.millrace.output.StandardOutput;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -52,6 +53,7 @@ class CommandLineTest {
 
     @ParameterizedTest
     @MethodSource("commands")
+    @FullStage
     void helpShowsExamplesAndExitCodes(List<String> path) {
         List<String> args = new ArrayList<>(path);
         args.add("--help");

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.testing.FullStage;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code produce} does not report a record as not stored if the broker can still store it. */
+@FullStage
 final class ProduceOutcomeIT {
     @Test
     void reportsAnUnansweredRecordAsPossiblyStored(@TempDir Path directory) throws Exception {

@@ -10,6 +10,7 @@ import io.millrace.replication.clean.Compaction;
 import io.millrace.replication.clean.Compaction.Round;
 import io.millrace.replication.clean.Compaction.Rules;
 import io.millrace.storage.clean.Pace;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /** Compaction against a map: whatever is written in between, and however little memory it has. */
+@FullStage
 class CompactionTest {
     private static final long RETENTION_MILLIS = 60_000;
     private static final Rules RULES = new Rules(0, 1_000, RETENTION_MILLIS, true);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.millrace.client.ClientConfig;
 import io.millrace.client.MillraceClient;
+import io.millrace.testing.FullStage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URL;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The examples of docs/develop/java.md compile, its first program runs, and client-settings.md lists every setting. */
 @Timeout(400)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class JavaPageTest {
     private static final Pattern EXAMPLE = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL);
     private static final Pattern CLASS = Pattern.compile("^(?:public )?class (\\w+)", Pattern.MULTILINE);

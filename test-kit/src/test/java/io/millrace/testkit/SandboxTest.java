@@ -10,6 +10,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.TopicPartition;
+import io.millrace.testing.FullStage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Many tests that use the same words, each as if it were alone with the broker. */
 @Timeout(30)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class SandboxTest {
     private static final int TESTS = 200;
     private static long beganNanos;

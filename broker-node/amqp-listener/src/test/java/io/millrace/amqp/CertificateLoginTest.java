@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.testing.FullStage;
 import io.millrace.tls.Identity;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** RabbitMQ's own Java client logs in with a certificate, by the mechanism EXTERNAL. */
+@FullStage
 final class CertificateLoginTest {
     @TempDir
     static Path directory;

@@ -3,6 +3,7 @@ package io.millrace.amqp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A quorum queue with {@code x-dead-letter-strategy=at-least-once} keeps dead letters until their queues have them. */
 @Timeout(120)
+@FullStage
 final class KeptDeadLettersTest extends BrokerFixture {
     private static final Duration PATIENCE = Duration.ofSeconds(40);
 

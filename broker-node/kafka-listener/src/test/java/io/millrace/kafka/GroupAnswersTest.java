@@ -20,6 +20,7 @@ import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.GroupConnection.Member;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What Kafka's clients and operators are told about groups is true, and is what Kafka would say. */
+@FullStage
 class GroupAnswersTest {
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 40;

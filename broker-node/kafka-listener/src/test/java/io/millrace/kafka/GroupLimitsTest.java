@@ -11,6 +11,7 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.kafka.GroupConnection.Member;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The number of groups and the memory of their members are limited, and ordinary clients do not notice. */
+@FullStage
 class GroupLimitsTest {
     private static final int MIB = 1 << 20;
     private static final byte[] NOTHING = {};

@@ -10,6 +10,7 @@ import io.millrace.broker.admission.Lane;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
+import io.millrace.testing.FullStage;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Large, half-sent and unread requests of one client leave the others their memory. */
+@FullStage
 class RequestMemoryTest {
     private static final int MIB = 1 << 20;
 

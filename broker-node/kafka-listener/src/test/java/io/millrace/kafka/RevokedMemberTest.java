@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.client.Access;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The partitions of a member go to others as soon as its user may not read any more, long before its session expires. */
+@FullStage
 final class RevokedMemberTest {
     private static final Duration SESSION = Duration.ofMinutes(10);
 

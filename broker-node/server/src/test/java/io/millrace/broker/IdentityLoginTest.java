@@ -14,6 +14,7 @@ import com.nimbusds.jwt.SignedJWT;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AccessRule;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users of an identity provider, whose tokens (JWT) are logins. */
+@FullStage
 final class IdentityLoginTest {
     @TempDir
     static Path directory;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.command.InspectCommand;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
+@FullStage
 final class InspectCommandTest {
     @TempDir
     Path directory;

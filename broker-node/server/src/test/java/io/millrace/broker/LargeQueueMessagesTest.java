@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Large messages over gRPC: stalled and forwarded workers, browsing, and dead letters. */
 @Timeout(180)
+@FullStage
 final class LargeQueueMessagesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -162,7 +163,6 @@ final class LargeQueueMessagesTest {
     }
 
     @Test
-    @FullStage
     void aForwardedWorkerGetsLargeAndSmallMessagesInOrder(@TempDir Path directory) {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TopicDescription topic = create(cluster.broker(1), "mixed", QueueSettings.newBuilder());

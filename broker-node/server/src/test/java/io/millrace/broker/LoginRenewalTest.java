@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.CreateTokenRequest;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams whose tokens expire. */
+@FullStage
 final class LoginRenewalTest {
     private static final Duration LIFETIME = Duration.ofSeconds(4);
 

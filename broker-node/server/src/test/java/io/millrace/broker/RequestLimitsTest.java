@@ -13,6 +13,7 @@ import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.rpc.transport.RandomRequests;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.CreateTopicRequest;
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What requests to the gRPC and HTTP ports may cost, and that their memory is released. */
+@FullStage
 final class RequestLimitsTest {
     private static final int MIB = 1 << 20;
     private static final Duration PATIENCE = Duration.ofSeconds(60);

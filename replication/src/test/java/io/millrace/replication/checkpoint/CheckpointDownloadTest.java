@@ -10,6 +10,7 @@ import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.clean.Pace;
 import io.millrace.storage.file.FaultyFileOps;
 import io.millrace.storage.file.FaultyFileOps.Operation;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** A checkpoint arrives whole, whatever happens on the way, or says that it has not. */
+@FullStage
 class CheckpointDownloadTest {
     private static final ReplicaPaths PATHS = new ReplicaPaths(Path.of("/shards/3"));
 

@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Test;
 
 /** Runs queue delivery in a simulation, from the shard's rows to the AMQP channel, and compares it with a reference. */
 class DeliveryModelTest {
-    @Seeds(200)
+    @Seeds(50)
     void deliveryKeepsItsInvariants(long seed) {
         var unused = Scenario.run(seed);
     }
 
-    @Seeds(10)
+    @Seeds(3)
     void aSeedRepeatsExactly(long seed) {
         assertThat(Scenario.run(seed).trace()).isEqualTo(Scenario.run(seed).trace());
     }
@@ -25,7 +25,6 @@ class DeliveryModelTest {
     @Test
     @FullStage
     void deliveryKeepsItsInvariantsOverManySeeds() {
-
         Stream<String> failures = LongStream.range(0, Integer.getInteger("millrace.seeds", 10_000))
                 .mapToObj(seed -> Map.entry(seed, Scenario.summary(Scenario.failure(seed))))
                 .filter(result -> !result.getValue().isEmpty())

@@ -14,6 +14,7 @@ import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.replication.call.CallHandler;
 import io.millrace.replication.call.CallTransport;
 import io.millrace.replication.net.Wire;
+import io.millrace.testing.FullStage;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
 import java.io.IOException;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Who may speak with whom over the connections between brokers. */
+@FullStage
 final class PeerTlsTest {
     private static final String HOST = "127.0.0.1";
 

@@ -11,6 +11,7 @@ import io.millrace.replication.net.Wire;
 import io.millrace.replication.ratis.TestRaftGroup;
 import io.millrace.replication.ratis.TestShard;
 import io.millrace.replication.ratis.recovery.RaftDirectory;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@FullStage
 class RaftPortTest {
     @TempDir
     Path directory;
