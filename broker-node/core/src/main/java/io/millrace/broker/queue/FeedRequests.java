@@ -195,7 +195,7 @@ final class FeedRequests {
                 return;
             }
             long total = before + purged.records() + forgetBelow(to);
-            rows.tell(now -> {
+            rows.refresh(now -> {
                 feed.ordered(now);
                 writer.afterWrites(() -> {
                     isPurgeStarted = false;

@@ -113,7 +113,7 @@ final class Outbox {
         List<Job> jobs = assigned.stream().map(Assignment::job).toList();
         assigned.forEach(Assignment::cancel);
         rereads++;
-        rows.tell(now -> {
+        rows.refresh(now -> {
             rereads--;
             jobs.forEach(job -> known.backlog().back(job, job.attempt(), job.failures(), queue.nanos()));
             onPurge.accept(now);

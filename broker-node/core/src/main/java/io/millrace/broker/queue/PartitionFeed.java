@@ -154,7 +154,7 @@ public final class PartitionFeed {
                     known.lastLease(place.shard().queues().lastLeaseNanos(place.id(), queue.id()));
                     scan.earlier(place.shard().queues().firstLeases(place.id(), queue.id()));
                     shardTime.heard(((QueueResult.Leased) result).timeMicros());
-                    rows.tell(this::take);
+                    rows.refresh(this::take);
                 },
                 fault -> restart(fault.message()));
     }

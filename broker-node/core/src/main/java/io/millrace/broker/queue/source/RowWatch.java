@@ -40,7 +40,7 @@ public final class RowWatch {
     }
 
     /** Reads the current state. */
-    public void tell(Consumer<Known> then) {
+    public void refresh(Consumer<Known> then) {
         seenOrders = place.shard().queues().orders(place.id().topic());
         log.read(this::read, known -> heard(known, then));
     }
