@@ -200,6 +200,17 @@ class ManagementApiTest {
     }
 
     @Test
+    void anImportedPolicyOverridesTheOverflowOfQuorumQueuesOnly() throws Exception {
+        api.expect(200, "POST definitions", """
+                {'policies':[{'name':'keep','pattern':'','definition':{'overflow':'reject-publish'}}],
+                 'queues':[{'name':'spill1','arguments':{'x-overflow':'drop-head'}},
+                  {'name':'spill2','arguments':{'x-overflow':'drop-head','x-queue-type':'quorum'}}]}
+                """);
+        assertThat(api.get("queues?name=spill&columns=arguments.x-overflow"))
+                .isEqualTo("[{'arguments':{'x-overflow':'drop-head'}},{'arguments':{'x-overflow':'reject-publish'}}]");
+    }
+
+    @Test
     void invalidRequestsChangeNothing() throws Exception {
         for (String body : List.of(
                 "{", "[]", "{} {}", "{'durable':3}", "{'arguments':{'x-max-length':'a'}}", "{'a':" + "[".repeat(999))) {

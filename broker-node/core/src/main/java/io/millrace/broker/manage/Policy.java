@@ -25,7 +25,7 @@ record Policy(
     private static final Set<String> LIMITS =
             Set.of("message-ttl", "expires", "max-length", "max-length-bytes", "delivery-limit");
 
-    /** The argument takes precedence. */
+    /** The argument takes precedence, except for the overflow of a quorum queue. */
     private static final Set<String> OPTIONS =
             Set.of("overflow", "dead-letter-exchange", "dead-letter-routing-key", "dead-letter-strategy");
 
@@ -76,7 +76,8 @@ record Policy(
         definition.forEach((key, value) -> {
             Object own = arguments.get("x-" + key);
             boolean isLower = own instanceof Long limit && value instanceof Long wanted && wanted < limit;
-            if (hasEffect(key, queue) && (own == null || isLower)) {
+            boolean overrides = key.equals("overflow") && queue.type().equals("quorum");
+            if (hasEffect(key, queue) && (own == null || isLower || overrides)) {
                 arguments.put("x-" + key, value);
                 changed.add("x-" + key);
             }
