@@ -211,6 +211,14 @@ class ManagementApiTest {
     }
 
     @Test
+    void anImportDoesNotMergeVirtualHosts() throws Exception {
+        assertThat(api.expect(400, "POST definitions", "{'vhosts':[{'name':'twin'},{'name':'/twin'}]}"))
+                .contains("same namespace");
+        api.expect(404, "GET vhosts/twin", "");
+        api.expect(400, "POST definitions", "{'vhosts':[{'name':'/'},{'name':'default'}]}");
+    }
+
+    @Test
     void invalidRequestsChangeNothing() throws Exception {
         for (String body : List.of(
                 "{", "[]", "{} {}", "{'durable':3}", "{'arguments':{'x-max-length':'a'}}", "{'a':" + "[".repeat(999))) {

@@ -18,6 +18,7 @@ import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ImportReport;
 import io.millrace.management.QueueDefinition;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -76,6 +77,7 @@ final class DefinitionImport {
                 .filter(DefinitionImport::isOperatorPolicy)
                 .map(json -> Policy.of(namespace(json), json.text("name"), new JsonFields(json.table("value"))))
                 .toList();
+        checkDistinctNamespaces(file);
         skipOtherSections(file);
 
         int vhostCount = create(vhosts, item -> createNamespace(item.value()));
@@ -124,6 +126,24 @@ final class DefinitionImport {
         return scope == DefinitionsScope.CLUSTER && item.has("vhost")
                 ? Namespace.ofVhost(item.text("vhost"))
                 : caller.namespace();
+    }
+
+    /** Refuses virtual hosts such as {@code shop} and {@code /shop}, whose queues would be merged. */
+    private void checkDistinctNamespaces(JsonFields file) {
+        if (scope == DefinitionsScope.NAMESPACE) {
+            return;
+        }
+        Map<Namespace, String> names = new HashMap<>();
+        for (JsonFields vhost : file.objects("vhosts")) {
+            String name = vhost.text("name");
+            String other = names.putIfAbsent(Namespace.ofVhost(name), name);
+            if (other != null && !other.equals(name)) {
+                throw Faults.invalid(
+                        "",
+                        "The virtual hosts '" + other + "' and '" + name
+                                + "' map to the same namespace, so nothing was imported. Rename one of them in the file.");
+            }
+        }
     }
 
     private static boolean isOperatorPolicy(JsonFields parameter) {
