@@ -219,6 +219,18 @@ class ManagementApiTest {
     }
 
     @Test
+    void anImportedQueueIsDeclaredWithoutTheDefaultTypeOfItsVirtualHost() throws Exception {
+        api.expect(200, "POST definitions", """
+                {'vhosts':[{'name':'/','metadata':{'default_queue_type':'quorum'}}],
+                 'queues':[{'vhost':'/','name':'typed','arguments':{'x-queue-type':'quorum'}}]}
+                """);
+        assertThat(api.get("queues/%2F/typed?columns=type")).isEqualTo("{'type':'quorum'}");
+        try (Connection connection = connect()) {
+            connection.createChannel().queueDeclare("typed", true, false, false, null);
+        }
+    }
+
+    @Test
     void invalidRequestsChangeNothing() throws Exception {
         for (String body : List.of(
                 "{", "[]", "{} {}", "{'durable':3}", "{'arguments':{'x-max-length':'a'}}", "{'a':" + "[".repeat(999))) {

@@ -23,8 +23,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +34,7 @@ import org.slf4j.LoggerFactory;
 final class DefinitionImport {
     private static final Logger LOG = LoggerFactory.getLogger(DefinitionImport.class);
     private static final Set<String> SECTIONS = Set.of("vhosts", "exchanges", "queues", "bindings", "policies");
+    private static final String DEFAULT_TYPE = "default_queue_type";
     private static final int LOGGED_ITEMS = 100;
     private static final int MAX_KIND_LENGTH = 32;
 
@@ -67,8 +70,11 @@ final class DefinitionImport {
         List<Item<JsonFields>> vhosts = items(file, "vhosts", "vhost", json -> json);
         List<Item<ExchangeDefinition>> exchanges =
                 items(file, "exchanges", "exchange", json -> DefinitionFormat.exchange(json.text("name"), json));
-        List<Item<QueueDefinition>> queues =
-                items(file, "queues", "queue", json -> DefinitionFormat.queue(json.text("name"), json));
+        Set<String> quorumVhosts = vhosts.stream()
+                .filter(vhost -> hasQuorumDefault(vhost.value()))
+                .map(vhost -> vhost.key().name())
+                .collect(Collectors.toSet());
+        List<Item<QueueDefinition>> queues = items(file, "queues", "queue", json -> queue(json, quorumVhosts));
         List<Item<BindingDefinition>> bindings = items(file, "bindings", "binding", DefinitionFormat::binding);
         List<Policy> policies = file.objects("policies").stream()
                 .map(json -> Policy.of(namespace(json), json.text("name"), json))
@@ -120,6 +126,24 @@ final class DefinitionImport {
             }
         }
         return items;
+    }
+
+    private static boolean hasQuorumDefault(JsonFields vhost) {
+        return "quorum".equals(vhost.values().get(DEFAULT_TYPE))
+                || (vhost.values().get("metadata") instanceof Map<?, ?> metadata
+                        && "quorum".equals(metadata.get(DEFAULT_TYPE)));
+    }
+
+    /** Applications do not declare a type that the virtual host supplies, so it counts as the argument of a policy. */
+    private static QueueDefinition queue(JsonFields json, Set<String> quorumVhosts) {
+        QueueDefinition queue = DefinitionFormat.queue(json.text("name"), json);
+        if (!queue.type().equals("quorum") || !quorumVhosts.contains(json.text("vhost", ""))) {
+            return queue;
+        }
+        Set<String> supplied = new TreeSet<>(queue.policyArguments());
+        supplied.add(QueueDefinition.TYPE_ARGUMENT);
+        return new QueueDefinition(
+                queue.name(), queue.durable(), queue.autoDelete(), queue.kind(), queue.arguments(), supplied);
     }
 
     private Namespace namespace(JsonFields item) {
