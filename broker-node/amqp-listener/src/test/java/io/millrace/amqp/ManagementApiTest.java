@@ -231,6 +231,15 @@ class ManagementApiTest {
     }
 
     @Test
+    void anImportListsTheArgumentsThatItDrops() throws Exception {
+        assertThat(api.expect(200, "POST definitions", """
+                        {'queues':[{'name':'slow','arguments':
+                          {'x-consumer-timeout':9,'x-max-length':1,'x-single-active-consumer':false}}]}
+                        """))
+                .contains("'queues':1", "'name':'slow'", "arguments: x-consumer-timeout.");
+    }
+
+    @Test
     void invalidRequestsChangeNothing() throws Exception {
         for (String body : List.of(
                 "{", "[]", "{} {}", "{'durable':3}", "{'arguments':{'x-max-length':'a'}}", "{'a':" + "[".repeat(999))) {

@@ -308,6 +308,16 @@ public final class AmqpMessaging implements Messaging {
     }
 
     @Override
+    public List<String> ignoredArguments(QueueDefinition queue) {
+        Declaration known = Declaration.of(queue.durable(), false, queue.autoDelete(), queue.arguments());
+        return queue.arguments().keySet().stream()
+                .filter(name -> !known.arguments().containsKey(name))
+                .filter(name -> !Objects.equals(queue.arguments().get(name), false)) // an option that is off
+                .sorted()
+                .toList();
+    }
+
+    @Override
     public long deleteQueue(Caller caller, String name, boolean ifUnused, boolean ifEmpty) {
         var method = new ClientMethod.QueueDelete(queue(caller, name).name(), ifUnused, ifEmpty, false);
         return calls.run(

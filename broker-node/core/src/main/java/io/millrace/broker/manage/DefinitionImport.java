@@ -48,6 +48,9 @@ final class DefinitionImport {
     private final List<ImportReport.Skipped> skipped = new ArrayList<>();
     private final Set<Policy> applied = ConcurrentHashMap.newKeySet();
 
+    /** The arguments that each imported queue has lost. */
+    private final Map<Key, List<String>> ignored = new ConcurrentHashMap<>();
+
     /** The queues and exchanges of unsupported types. Their bindings are skipped with them. */
     private final Set<Key> unsupported = new HashSet<>();
 
@@ -90,6 +93,7 @@ final class DefinitionImport {
         int exchangeCount = create(exchanges, this::createExchange);
         int queueCount = create(queues, item -> createQueue(item, List.of(policies, operatorPolicies)));
         int bindingCount = create(bindings, this::createBinding);
+        queues.forEach(item -> reportIgnored(item.key()));
         Iterables.concat(policies, operatorPolicies).forEach(this::reportUnapplied);
 
         LOG.info(
@@ -270,6 +274,7 @@ final class DefinitionImport {
         }
         boolean isNew = messaging.declareQueue(inside, queue);
         applied.addAll(chosen);
+        ignored.put(item.key(), messaging.ignoredArguments(queue));
         return isNew;
     }
 
@@ -286,6 +291,18 @@ final class DefinitionImport {
                     || unsupported.contains(
                             new Key(binding.isToQueue() ? "queue" : "exchange", namespace, binding.destination()));
             throw isMissing && isExpected ? notImported("Its source or destination is not supported.") : e;
+        }
+    }
+
+    private void reportIgnored(Key queue) {
+        List<String> names = ignored.getOrDefault(queue, List.of());
+        if (!names.isEmpty()) {
+            skipped.add(new ImportReport.Skipped(
+                    "argument",
+                    queue.namespace().vhost(),
+                    queue.name(),
+                    "The queue was imported without these unsupported arguments: " + String.join(", ", names) + ".",
+                    false));
         }
     }
 

@@ -48,6 +48,9 @@ public interface Messaging {
     /** Returns false if an equivalent queue existed. */
     boolean declareQueue(Caller caller, QueueDefinition queue);
 
+    /** Returns the sorted names of those arguments of a valid queue that are neither applied nor stored. */
+    List<String> ignoredArguments(QueueDefinition queue);
+
     /** Returns the number of messages that were ready. */
     long deleteQueue(Caller caller, String name, boolean ifUnused, boolean ifEmpty);
 
