@@ -240,6 +240,13 @@ class ManagementApiTest {
     }
 
     @Test
+    void jsonErrorsDoNotNameTheParsersClasses() throws Exception {
+        assertThat(api.expect(400, "POST definitions", "{'queues':[" + "0,".repeat(600_000) + "0]}"))
+                .contains("600000 tokens", "Split");
+        assertThat(api.expect(400, "POST definitions", "{'queues':[{}")).contains("ends inside a value");
+    }
+
+    @Test
     void invalidRequestsChangeNothing() throws Exception {
         for (String body : List.of(
                 "{", "[]", "{} {}", "{'durable':3}", "{'arguments':{'x-max-length':'a'}}", "{'a':" + "[".repeat(999))) {

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.io.JsonEOFException;
 import com.google.protobuf.ByteString;
 import io.millrace.common.Faults;
 import java.io.IOException;
@@ -56,6 +58,14 @@ public final class JsonValues {
                 }
             }
             throw Faults.invalid("", "Invalid JSON: expected exactly one object.");
+        } catch (StreamConstraintsException e) {
+            throw Faults.invalid(
+                    "",
+                    "The JSON text is too large or too deeply nested. The limits are " + MAX_TOKENS
+                            + " tokens (names, values and brackets) and " + MAX_DEPTH
+                            + " levels. Split a large definitions file, and import each part.");
+        } catch (JsonEOFException e) {
+            throw Faults.invalid("", "Invalid JSON: the text ends inside a value.");
         } catch (JsonProcessingException e) {
             String line =
                     e.getLocation() == null ? "" : " in line " + e.getLocation().getLineNr();
