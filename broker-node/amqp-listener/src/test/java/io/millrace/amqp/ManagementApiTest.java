@@ -77,7 +77,7 @@ class ManagementApiTest {
         for (String body : List.of("één", "two", "three")) {
             assertThat(api.publish(200, "a/b+c", body, "{'headers':{'n':1}}")).isEqualTo("{'routed':true}");
         }
-        assertThat(api.publish(200, "absent", "x", "{}")).isEqualTo("{'routed':false}");
+        assertThat(api.publish(200, "absent", "x", "{'headers':[]}")).isEqualTo("{'routed':false}");
         assertThat(api.take(200, "a%2Fb+c", "ack_requeue_true", 9)).containsSubsequence("één", "two", "three");
         assertThat(api.take(200, "a%2Fb+c", "ack_requeue_false", 1))
                 .contains("één", "'redelivered':true", "'headers':{'n':1}", "'message_count':2");

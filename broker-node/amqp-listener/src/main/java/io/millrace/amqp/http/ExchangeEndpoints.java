@@ -8,7 +8,9 @@ import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ExchangeMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Exchanges, and publishing. */
 record ExchangeEndpoints(Messaging messaging) {
@@ -44,8 +46,18 @@ record ExchangeEndpoints(Messaging messaging) {
     private ApiResponse publish(ApiRequest request) {
         JsonFields json = request.json();
         ExchangeMessage message = new ExchangeMessage(
-                request.exchange("name"), json.text("routing_key"), json.table("properties"), payload(json));
+                request.exchange("name"), json.text("routing_key"), properties(json), payload(json));
         return ApiResponse.ok(Map.of("routed", messaging.publish(request.caller(), message)));
+    }
+
+    /** PHP and Erlang programs write empty headers as an array. */
+    private static Map<String, @Nullable Object> properties(JsonFields json) {
+        JsonFields sent = new JsonFields(json.table("properties"));
+        Map<String, @Nullable Object> properties = new HashMap<>(sent.values());
+        if (sent.has("headers")) {
+            properties.put("headers", sent.table("headers"));
+        }
+        return properties;
     }
 
     private static byte[] payload(JsonFields json) {
