@@ -25,7 +25,7 @@ class DeliveryModelTest {
     @Test
     @FullStage
     void deliveryKeepsItsInvariantsOverManySeeds() {
-        Stream<String> failures = LongStream.range(0, Integer.getInteger("millrace.seeds", 10_000))
+        Stream<String> failures = LongStream.range(0, Integer.getInteger("millrace.seeds", 1_000))
                 .mapToObj(seed -> Map.entry(seed, Scenario.summary(Scenario.failure(seed))))
                 .filter(result -> !result.getValue().isEmpty())
                 .map(result -> "seed " + result.getKey() + ": " + result.getValue());

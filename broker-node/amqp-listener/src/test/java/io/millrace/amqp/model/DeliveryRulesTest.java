@@ -92,6 +92,15 @@ class DeliveryRulesTest {
                 new Edit(CORE + "Dispatcher.java", "&& awaitsUnclaimedLease()", "&& false"));
     }
 
+    /** Only a later message was leased and returned, and a new feed reads its row before the log. */
+    @Test
+    void aReturnedMessageWaitsForTheScanOfEarlierOnes() throws Exception {
+        assertViolated(
+                9296,
+                List.of(Invariant.ORDER),
+                new Edit(CORE + "LogScan.java", "cursor < catchUpEnd", "cursor < startHorizon"));
+    }
+
     /** Two brokers fill their memory with reservations for each other. */
     @Test
     void aRelayedMessageUsesAnotherLaneAtItsLeader() throws Exception {

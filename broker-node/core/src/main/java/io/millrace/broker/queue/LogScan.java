@@ -45,6 +45,9 @@ final class LogScan {
     /** Records below this offset may have been delivered by another leader. */
     private long startHorizon;
 
+    /** The scan catches up to this offset, whether or not more records are wanted. */
+    private long catchUpEnd;
+
     private FirstLeases earlier = FirstLeases.UNKNOWN;
 
     /**
@@ -78,6 +81,12 @@ final class LogScan {
     void begin(QueueMark mark) {
         cursor = mark.low();
         startHorizon = mark.horizon();
+        catchUpEnd = startHorizon;
+    }
+
+    /** Extends the catch-up to all records before an offset. */
+    void catchUpTo(long offset) {
+        catchUpEnd = Math.max(catchUpEnd, offset);
     }
 
     /** Notes that the log has grown. */
@@ -95,9 +104,9 @@ final class LogScan {
         return !tail.isReading() && !tail.isAtEnd();
     }
 
-    /** Whether some records that another leader may have delivered are not read yet. */
+    /** Whether some records that another leader may have delivered or skipped are not read yet. */
     boolean isCatchingUp() {
-        return cursor < startHorizon;
+        return cursor < catchUpEnd;
     }
 
     long cursor() {

@@ -169,7 +169,12 @@ public final class PartitionFeed {
         writes.raiseHorizon(mark.horizon());
         rewinding.ordered(mark.orders().again());
         backlog.park(now.parked());
-        now.returned().forEach(known::add);
+        for (QueueRecord row : now.returned()) {
+            known.add(row);
+            if (isStrict) {
+                scan.catchUpTo(row.offset()); // it must not overtake earlier records that have no row
+            }
+        }
         isLive = true;
         watch = place.shard().watch(place.id(), thread.coalesced(this::partitionMoved));
         queue.died(); // the leader before may have left some
