@@ -7,6 +7,7 @@ package io.millrace.replication.write;
  * which they grow. On a busy machine entries take longer, and the distance grows with them. Otherwise the replicas
  * would spend all resources on small entries, which then wait for each other. A distance of twice the duration of an
  * entry gives the lowest latency if three replicas share two cores. A request to an idle shard does not wait.
+ * Nor does one after an entry without records: in a series of calls, each request follows the ack of the previous one.
  *
  * <p>A client with a bounded number of unanswered requests sends bursts: an entry answers one, and then the next one
  * arrives. So after a burst the next entry waits until about the same number of bytes has arrived again, at most for the
@@ -46,6 +47,7 @@ final class ProposalPace {
      */
     void settled(long nowNanos, long tookNanos, long payloadBytes, long queuedBytes) {
         entryNanos += (tookNanos - entryNanos) / WEIGHT;
+        isLoaded &= payloadBytes > 0;
         expectedBytes = payloadBytes < BURST_BYTES ? Long.MAX_VALUE : queuedBytes + payloadBytes * 7 / 8;
         burstDueNanos = nowNanos + Math.min(MAX_FACTOR * minNanos, entryNanos);
     }

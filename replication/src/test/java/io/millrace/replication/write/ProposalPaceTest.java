@@ -11,7 +11,7 @@ class ProposalPaceTest {
     void whoComesToACalmShardDoesNotWait() {
         assertThat(pace.leftNanos(1_000)).isZero();
         pace.proposed(1_000);
-        pace.settled(1_002, 2, 0, 0);
+        pace.settled(1_002, 2, 100, 0);
         pace.calm();
         assertThat(pace.leftNanos(1_002)).isZero();
     }
@@ -19,20 +19,27 @@ class ProposalPaceTest {
     @Test
     void underLoadEntriesKeepADistance() {
         pace.proposed(1_000);
-        pace.settled(1_002, 2, 0, 0);
+        pace.settled(1_002, 2, 100, 0);
         assertThat(pace.leftNanos(1_002)).isEqualTo(2);
         assertThat(pace.leftNanos(1_004)).isZero();
     }
 
     @Test
+    void aRequestDoesNotWaitAfterAnEntryWithoutRecords() {
+        pace.proposed(1_000);
+        pace.settled(1_002, 2, 0, 100);
+        assertThat(pace.leftNanos(1_002)).isZero();
+    }
+
+    @Test
     void theDistanceGrowsWithWhatEntriesTakeUpToABound() {
         for (int i = 0; i < 100; i++) {
-            pace.settled(1_000, 80, 0, 0);
+            pace.settled(1_000, 80, 100, 0);
         }
         pace.proposed(1_000);
         assertThat(pace.leftNanos(1_000)).isEqualTo(32);
         for (int i = 0; i < 100; i++) {
-            pace.settled(1_000, 1, 0, 0);
+            pace.settled(1_000, 1, 100, 0);
         }
         assertThat(pace.leftNanos(1_000)).isBetween(4L, 17L);
     }
@@ -75,7 +82,7 @@ class ProposalPaceTest {
     @Test
     void noDistanceIsNoneWhateverEntriesTake() {
         ProposalPace none = new ProposalPace(0);
-        none.settled(1_000_000, 1_000_000, 0, 0);
+        none.settled(1_000_000, 1_000_000, 100, 0);
         none.proposed(5);
         assertThat(none.leftNanos(5)).isZero();
     }
