@@ -8,7 +8,6 @@ import io.millrace.broker.queue.source.MessageTerms;
 import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.source.ShardTime;
-import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.FirstLeases;
@@ -165,6 +164,10 @@ final class LogScan {
         } else if (isPurged) {
             notes.hole(new Range(offset, offset + 1));
             return false;
+        } else if (terms.dueMicros() > 0 && queue.isStrict()) {
+            // It is due already, but must not overtake earlier records whose rows are being written.
+            notes.later(new Delayed(offset, terms.dueMicros(), terms.facts()));
+            return false;
         } else if (isIndexed && defer(offset, terms, record)) {
             return false;
         } else {
@@ -178,13 +181,6 @@ final class LogScan {
      * them again, and that a purge settles: those without a delay, from the horizon on.
      */
     private boolean defer(long offset, MessageTerms terms, @Nullable LogRecord record) {
-        if (terms.dueMicros() == 0) {
-            return offset >= notes.horizon() && known.backlog().index().defer(IndexReader.entry(offset, terms, record));
-        }
-        boolean isFull = known.backlog().size() >= StrictQueues.FULL_LOOK_AHEAD;
-        if (isFull) {
-            notes.later(new Delayed(offset, terms.dueMicros(), terms.facts()));
-        }
-        return isFull;
+        return offset >= notes.horizon() && known.backlog().index().defer(IndexReader.entry(offset, terms, record));
     }
 }

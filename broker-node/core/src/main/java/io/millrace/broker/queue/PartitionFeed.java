@@ -53,6 +53,9 @@ public final class PartitionFeed {
      */
     static final int MAX_KNOWN = 500_000;
 
+    /** A strict queue without an index reads no further ahead, since pulls and counts wait for these reads. */
+    private static final long LOOK_AHEAD_BYTES = 16 << 20;
+
     /** If shard time is further ahead of its estimate, the scheduled turn comes too late. */
     private static final long SKIP_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
 
@@ -302,7 +305,8 @@ public final class PartitionFeed {
         int lookAhead = queue.isIndexed()
                 ? StrictQueues.FULL_LOOK_AHEAD
                 : queue.settings().lookAhead();
-        return backlog.ready(now) >= Math.max(lookAhead, Math.min(Dispatcher.MOST, queue.wanted()));
+        return backlog.ready(now) >= Math.max(lookAhead, Math.min(Dispatcher.MOST, queue.wanted()))
+                || (isStrict && !queue.isIndexed() && backlog.readyBytes() >= LOOK_AHEAD_BYTES);
     }
 
     private boolean isMoreWanted(long now) {

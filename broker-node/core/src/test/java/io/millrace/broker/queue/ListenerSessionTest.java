@@ -157,6 +157,28 @@ final class ListenerSessionTest {
     }
 
     @Test
+    void aPullDoesNotWaitForTheReadOfManyLargeMessages() throws Exception {
+        for (int i = 0; i < 50; i++) {
+            rig.append(0, 1, 1 << 20, Compression.GZIP);
+        }
+        Hands getter = rig.worker(WorkerOptions.POLLING_LISTENER);
+        getter.session.pull(1, 1);
+        assertThat(getter.notice()).isEqualTo("pulled 49");
+        assertThat(rig.explain().get(0).waiting()).as("messages read").isLessThan(20);
+        assertCounts(49, 1);
+    }
+
+    @Test
+    void delayedMessagesThatAreReadLateArriveInTheOrderOfTheirDueTimes() throws Exception {
+        rig.appendDelayed(2, 1);
+        long appended = System.currentTimeMillis();
+        await().until(() -> System.currentTimeMillis() > appended + 10);
+        Hands consumer = consumer(0).credit(2);
+        expect(consumer, 1, 1);
+        expect(consumer, 0, 1);
+    }
+
+    @Test
     void aPurgeLeavesUnackedAndLaterMessagesInOrder() throws Exception {
         publish(5_000);
         Hands consumer = consumer(0).credit(2);

@@ -34,6 +34,7 @@ import io.millrace.error.Fault;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.record.RecordHeader;
+import io.millrace.record.ReservedHeaders;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.local.LocalReplicatedLog;
@@ -224,6 +225,17 @@ final class QueueRig implements AutoCloseable {
         }
         join(shard.append(
                 new PartitionId(TOPIC, partition), builder.build(compression), nanos() + TimeUnit.SECONDS.toNanos(60)));
+    }
+
+    /** Appends one batch to the first partition, with a record for each delay. */
+    void appendDelayed(int... delaysMillis) {
+        BatchBuilder builder = new BatchBuilder(100);
+        for (int delay : delaysMillis) {
+            byte[] text = Integer.toString(delay).getBytes(UTF_8);
+            builder.append(1_000, null, new byte[1], List.of(new RecordHeader(ReservedHeaders.DELAY_MILLIS, text)));
+        }
+        join(shard.append(
+                new PartitionId(TOPIC, 0), builder.build(Compression.NONE), nanos() + TimeUnit.SECONDS.toNanos(60)));
     }
 
     /** Gives up what waits in a partition. */

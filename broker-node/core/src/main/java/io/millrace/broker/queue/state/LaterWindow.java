@@ -1,5 +1,6 @@
 package io.millrace.broker.queue.state;
 
+import com.google.common.collect.Comparators;
 import io.millrace.replication.state.queue.Due;
 import io.millrace.replication.state.queue.QueueRecord;
 import java.util.List;
@@ -30,6 +31,9 @@ public final class LaterWindow {
      */
     private Due end = Due.FIRST;
 
+    /** Where the current read began. Records from here on wait for it, since it may find earlier ones. */
+    private Due readFrom = Due.NEVER;
+
     /** Adds a new or returned record. A record beyond the window is left to the rows. */
     public void add(QueueRecord record) {
         Due due = record.due();
@@ -52,13 +56,14 @@ public final class LaterWindow {
      * memory, since the rows may have been read before them.
      */
     public Due beginRead() {
-        Due from = end;
+        readFrom = end;
         end = Due.NEVER;
-        return from;
+        return readFrom;
     }
 
     /** @param next the next rows, in their order; fewer than {@link #READ}: there are no more */
     public void read(List<QueueRecord> next) {
+        readFrom = Due.NEVER;
         if (next.size() >= READ) {
             Due behind = next.get(next.size() - 1).due().next();
             end = behind.compareTo(end) < 0 ? behind : end;
@@ -71,11 +76,12 @@ public final class LaterWindow {
     public void forget() {
         records.clear();
         end = Due.FIRST;
+        readFrom = Due.NEVER;
     }
 
     /** Removes and returns a record that is due; null: there is none. */
     public @Nullable QueueRecord poll(long nowMicros) {
-        if (records.isEmpty() || records.firstKey().micros() > nowMicros) {
+        if (!isHeadKnown() || records.firstKey().micros() > nowMicros) {
             return null;
         }
         return records.pollFirstEntry().getValue();
@@ -83,12 +89,16 @@ public final class LaterWindow {
 
     /** Returns when the next record is due, in shard time; {@link Long#MAX_VALUE}: none is known. */
     public long nextMicros() {
-        return records.isEmpty() ? Long.MAX_VALUE : records.firstKey().micros();
+        return isHeadKnown() ? records.firstKey().micros() : Long.MAX_VALUE;
+    }
+
+    private boolean isHeadKnown() {
+        return !records.isEmpty() && records.firstKey().compareTo(readFrom) < 0;
     }
 
     /** Returns where the rows begin that are not polled yet. */
     public Due first() {
-        return records.isEmpty() ? end : records.firstKey();
+        return isHeadKnown() ? records.firstKey() : Comparators.min(end, readFrom);
     }
 
     public int size() {

@@ -69,6 +69,18 @@ class LaterWindowTest {
     }
 
     @Test
+    void aRecordThatIsAddedDuringAReadDoesNotOvertakeTheRows() {
+        window.beginRead();
+        window.add(record(2, 20, 0));
+        assertThat(window.poll(30)).isNull();
+        assertThat(window.first()).isEqualTo(Due.FIRST);
+
+        window.read(List.of(record(1, 10, 0)));
+        assertThat(window.poll(30)).isEqualTo(record(1, 10, 0));
+        assertThat(window.poll(30)).isEqualTo(record(2, 20, 0));
+    }
+
+    @Test
     void whatExpiresBeforeItIsDueIsLookedAtThen() {
         window.beginRead();
         window.read(List.of(record(1, 10, 5)));
