@@ -118,7 +118,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         @Override
         public void stop(Duration grace) {
             opened.close();
-            server.close();
+            server.stop(grace);
             router.close();
 
             loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);

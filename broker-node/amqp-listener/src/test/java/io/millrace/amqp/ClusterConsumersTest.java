@@ -233,6 +233,22 @@ final class ClusterConsumersTest extends DeliveryCases {
     }
 
     @Test
+    @Order(Integer.MAX_VALUE - 1)
+    void aBrokerThatStopsRequeuesTheMessagesOfItsClients() throws Exception {
+        String queue = queueOf(8_000);
+        Receiver consumer = receiver(0);
+        consumer.consume(queue);
+        await().atMost(Duration.ofSeconds(40)).until(() -> consumer.received.size() == 8_000);
+
+        cluster.stop(1);
+        long ready = at(1).messageCount(queue);
+        cluster.start(1);
+        brokers.set(0, new AmqpBroker(cluster.broker(1)));
+        cluster.awaitReady();
+        assertThat(ready).isEqualTo(8_000);
+    }
+
+    @Test
     @Order(Integer.MAX_VALUE)
     void theActiveConsumerKeepsItsMessagesAndItsRoleWhenTheLeaderStops() throws Exception {
         String queue = declare(Map.of("x-single-active-consumer", true));

@@ -69,6 +69,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private final UUID id = UUID.randomUUID();
     private final long connectedMillis;
     private final Map<Integer, ClientChannel> channels = new HashMap<>();
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     private int holds;
     private int channelErrors;
     private boolean isGreeted;
@@ -534,11 +535,9 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     /** Answers when all that the client has published and settled is stored, and its temporary queues are deleted. */
     private void closedByClient() {
-        CompletableFuture<?>[] ends =
-                channels().stream().map(ClientChannel::end).toArray(CompletableFuture[]::new);
-        CompletableFuture<?> ended = CompletableFuture.allOf(ends)
-                .thenCompose(stored -> services.queues().ended(id));
-        await(0, 0, "", ended, done -> {
+        CompletableFuture<?> effects =
+                endChannels().thenCompose(stored -> services.queues().ended(id));
+        await(0, 0, "", effects, done -> {
             isClosing = true;
             send(0, ServerMethod.connectionCloseOk());
             // The client disconnects when it has the reply. It could take an end that comes with the reply for an
@@ -560,7 +559,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         }
         isClosing = true;
         LOG.info("Closing the connection of {}: {}", this, why.text());
-        endChannels();
+        var ignored = endChannels();
         if (why.code() == ReplyCode.ACCESS_REFUSED && !handshake.takesRefusals()) {
             // The client would take a reply for a bug. The pause slows down those who try passwords.
             var unused = loop().schedule(this::disconnect, 1, TimeUnit.SECONDS);
@@ -579,10 +578,14 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void endChannels() {
-        for (ClientChannel channel : channels()) {
-            var unused = channel.end();
-        }
+    private CompletableFuture<?> endChannels() {
+        return CompletableFuture.allOf(
+                channels().stream().map(ClientChannel::end).toArray(CompletableFuture[]::new));
+    }
+
+    /** Completes when the socket is closed, and the client's unacked messages are back in their queues. */
+    CompletableFuture<?> ended() {
+        return ended;
     }
 
     void disconnect() {
@@ -609,7 +612,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         isClosing = true;
         inbox.discard();
         keepAlive.close();
-        endChannels();
+        var ignored = endChannels().whenComplete((done, failure) -> ended.complete(true));
         List.copyOf(channels.keySet()).forEach(this::forget);
         outbox.flush();
         if (windows != null) {

@@ -15,15 +15,21 @@ import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /** The server for AMQP clients. A fixed number of threads serves all connections. */
-public final class AmqpServer implements AutoCloseable {
+public final class AmqpServer {
+    /** Limits the wait for queues that have no leader, as when a whole cluster stops. */
+    private static final Duration REQUEUE_TIMEOUT = Duration.ofSeconds(5);
+
     /** Further frames wait in the {@link Outbox}. */
     private static final WriteBufferWaterMark UNREAD = new WriteBufferWaterMark(16 << 10, 32 << 10);
 
@@ -36,6 +42,7 @@ public final class AmqpServer implements AutoCloseable {
     private final ClientPort port;
     private final LongAdder lateAcks = new LongAdder();
     private final Map<EventLoop, Turns> turns = new ConcurrentHashMap<>();
+    private final Set<AmqpConnection> unfinished = ConcurrentHashMap.newKeySet();
     private final Quotas quotas;
 
     public AmqpServer(EventLoopGroup loops, Services services, ConnectionLimit limit) {
@@ -47,7 +54,10 @@ public final class AmqpServer implements AutoCloseable {
         this.port = new ClientPort(options, limit, services.logins()::accepted, channel -> {
             services.tls().accept(channel);
             Turns ofLoop = turns.computeIfAbsent(channel.eventLoop(), Turns::new);
-            channel.pipeline().addLast(new AmqpConnection(services, channel, quotas.newShares(), ofLoop, lateAcks));
+            AmqpConnection connection = new AmqpConnection(services, channel, quotas.newShares(), ofLoop, lateAcks);
+            channel.pipeline().addLast(connection);
+            unfinished.add(connection);
+            var unused = connection.ended().thenRun(() -> unfinished.remove(connection));
         });
         services.publisher().onBlocked(() -> each(AmqpConnection::diskFull));
     }
@@ -97,12 +107,15 @@ public final class AmqpServer implements AutoCloseable {
         return lateAcks.sum();
     }
 
-    @Override
-    public void close() {
+    /** Closes all connections, and requeues their messages. Otherwise the queues would wait for the leases to expire. */
+    public void stop(Duration grace) {
         port.unbind();
         each(AmqpConnection::stop);
         port.connections().newCloseFuture().awaitUninterruptibly(1, TimeUnit.SECONDS); // clients answer, and disconnect
         port.close();
+        CompletableFuture.allOf(unfinished.stream().map(AmqpConnection::ended).toArray(CompletableFuture[]::new))
+                .completeOnTimeout(null, Math.min(grace.toMillis(), REQUEUE_TIMEOUT.toMillis()), TimeUnit.MILLISECONDS)
+                .join();
     }
 
     /** Runs a task for each connection, on its event loop. */
