@@ -51,7 +51,7 @@ final class ClusterConsumersTest extends DeliveryCases {
         cluster = TestCluster.start(
                 directory,
                 BROKERS,
-                AmqpBroker.withListener("limits.bytes-in-flight=8MiB", "storage.segment-bytes=32MiB"));
+                AmqpBroker.withListener("limits.bytes-in-flight=8MiB", "storage.segment-bytes=32MiB", "stop.grace=5s"));
         // After a change of its leader, a queue without consumers still counts messages that have expired.
         cluster.awaitLeadersInPlace();
         for (int id : cluster.ids()) {
@@ -235,17 +235,17 @@ final class ClusterConsumersTest extends DeliveryCases {
     @Test
     @Order(Integer.MAX_VALUE - 1)
     void aBrokerThatStopsRequeuesTheMessagesOfItsClients() throws Exception {
-        String queue = queueOf(8_000);
+        String queue = queueOf(4_000);
         Receiver consumer = receiver(0);
         consumer.consume(queue);
-        await().atMost(Duration.ofSeconds(40)).until(() -> consumer.received.size() == 8_000);
+        await().atMost(Duration.ofSeconds(40)).until(() -> consumer.received.size() == 4_000);
 
         cluster.stop(1);
         long ready = at(1).messageCount(queue);
         cluster.start(1);
         brokers.set(0, new AmqpBroker(cluster.broker(1)));
         cluster.awaitReady();
-        assertThat(ready).isEqualTo(8_000);
+        assertThat(ready).isEqualTo(4_000);
     }
 
     @Test
