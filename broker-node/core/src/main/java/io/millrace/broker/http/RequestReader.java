@@ -7,9 +7,9 @@ import io.millrace.broker.buffer.ByteQueue;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.net.PendingLogins;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -271,7 +271,14 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
         }
         var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status);
         response.headers().set(HttpHeaderNames.CONTENT_LENGTH, 0).set(HttpHeaderNames.CONNECTION, "close");
-        channel.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
+        channel.writeAndFlush(response).addListener(written -> {
+            if (current == null && channel instanceof DuplexChannel socket) {
+                // Many clients read only after they have sent the body. It is dropped until the request's deadline.
+                var unused = socket.shutdownOutput();
+            } else {
+                close();
+            }
+        });
     }
 
     private void stopWaiting() {
