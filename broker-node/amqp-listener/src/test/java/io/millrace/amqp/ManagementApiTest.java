@@ -7,6 +7,8 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.FullStage;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -156,6 +158,46 @@ class ManagementApiTest {
     }
 
     @Test
+    void aDeclarationIsTransientByDefault() throws Exception {
+        for (String path : List.of("queues/%2F/plain", "exchanges/%2F/plain")) {
+            api.expect(201, "PUT " + path, "{}");
+            api.expect(204, "PUT " + path, "{'durable':false}");
+            api.expect(400, "PUT " + path, "{'durable':true}");
+        }
+    }
+
+    @Test
+    void namesLoseTheirLineBreaksAndBindingKeysHaveAPlusForASpace() throws Exception {
+        api.expect(201, "PUT queues/%2F/line%0D%0A", "");
+        api.expect(201, "PUT exchanges/%2F/line%0A", "");
+        api.expect(201, "POST bindings/%2F/e/line%0A/q/line%0A", "{'routing_key':'a b'}");
+        api.expect(204, "DELETE bindings/%2F/e/line/q/line/a%2Bb", "");
+    }
+
+    @Test
+    void onlyTheStringsOfACcHeaderAreRoutingKeys() throws Exception {
+        api.expect(201, "PUT queues/%2F/17", "");
+        assertThat(api.publish(200, "absent", "x", "{'headers':{'CC':[17]}}")).isEqualTo("{'routed':false}");
+        assertThat(api.publish(200, "absent", "x", "{'headers':{'CC':[1,'17']}}"))
+                .isEqualTo("{'routed':true}");
+    }
+
+    @Test
+    void aClientThatSendsAnOversizedBodyBeforeItReadsGetsTheStatus() throws Exception {
+        byte[] body = new byte[16 << 20];
+        String head = "POST /api/definitions HTTP/1.1\r\nContent-Length: " + body.length + "\r\n\r\n";
+        try (Socket socket =
+                new Socket(InetAddress.getLoopbackAddress(), cluster.broker(1).port("management"))) {
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
+            socket.getOutputStream().write(body);
+            assertThat(socket.getInputStream().readAllBytes())
+                    .asString(StandardCharsets.UTF_8)
+                    .startsWith("HTTP/1.1 413");
+        }
+    }
+
+    @Test
     void anImportAppliesPoliciesAndListsWhatItSkips() throws Exception {
         String file = """
                 {'users':[{'name':'ann','password_hash':'secret'}], 'vhosts':[{'name':'shop'}],
@@ -270,6 +312,8 @@ class ManagementApiTest {
     void monitorsSeeTheCluster() throws Exception {
         assertThat(api.get("overview"))
                 .contains("'rabbitmq_version':'3.13.0'", "'disable_stats':false", "'queue_totals':{'messages':");
+        assertThat(api.get("global-parameters")).isEqualTo("[]");
+        api.expect(404, "GET policies/%2F/absent", "");
         awaitJson("nodes?columns=running", "[{'running':true},{'running':true},{'running':true}]");
         for (String check :
                 List.of("alarms", "virtual-hosts", "node-is-quorum-critical", "protocol-listener/amqp091")) {

@@ -5,9 +5,11 @@ import io.millrace.broker.manage.JsonFields;
 import io.millrace.broker.manage.JsonValues;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.name.Namespace;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An authenticated request.
@@ -20,6 +22,13 @@ record ApiRequest(
         Caller caller, JsonFields path, JsonFields query, byte[] body, String reason, NamespaceAdmin namespaces) {
     JsonFields json() {
         return new JsonFields(body.length == 0 ? Map.of() : JsonValues.parseObject(body));
+    }
+
+    /** Returns the body of a declaration. Unlike an item of a definitions file, it is transient by default. */
+    JsonFields declaration() {
+        Map<String, @Nullable Object> fields = new HashMap<>(json().values());
+        fields.putIfAbsent("durable", false);
+        return new JsonFields(fields);
     }
 
     String name() {

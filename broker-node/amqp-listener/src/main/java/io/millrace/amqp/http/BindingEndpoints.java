@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Bindings, including the implicit ones of the default exchange. */
 record BindingEndpoints(Messaging messaging) {
     private static final PercentEscaper ESCAPER = new PercentEscaper("-_.", false);
+    private static final PercentEscaper KEY_ESCAPER = new PercentEscaper("-_.", true);
     private static final String BETWEEN = "bindings/:vhost/e/:source/:type/:destination";
 
     void addTo(ApiRoutes routes) {
@@ -127,7 +128,7 @@ record BindingEndpoints(Messaging messaging) {
 
     /** Identifies a binding among those with the same source and destination. */
     private static String key(BindingDefinition binding) {
-        String routingKey = ESCAPER.escape(binding.routingKey());
+        String routingKey = KEY_ESCAPER.escape(binding.routingKey());
         if (binding.arguments().isEmpty()) {
             return routingKey.isEmpty() ? "~" : routingKey;
         }

@@ -20,6 +20,8 @@ record DefinitionEndpoints(Definitions definitions) {
         for (String absent : List.of("policies", "operator-policies", "parameters", "vhost-limits")) {
             routes.list(absent, request -> ApiResponse.ok(List.of()));
         }
+        routes.get("global-parameters", request -> ApiResponse.ok(List.of()));
+        routes.get("policies/:vhost/:name", request -> ApiResponse.error(404, "Millrace does not store policies."));
         routes.add(
                 "PUT",
                 "policies/:vhost/:name",

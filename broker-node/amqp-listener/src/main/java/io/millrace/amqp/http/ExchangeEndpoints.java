@@ -33,7 +33,7 @@ record ExchangeEndpoints(Messaging messaging) {
     }
 
     private ApiResponse declare(ApiRequest request) {
-        ExchangeDefinition exchange = DefinitionFormat.exchange(request.exchange("name"), request.json());
+        ExchangeDefinition exchange = DefinitionFormat.exchange(request.exchange("name"), request.declaration());
         return ApiResponse.declared(messaging.declareExchange(request.caller(), exchange));
     }
 

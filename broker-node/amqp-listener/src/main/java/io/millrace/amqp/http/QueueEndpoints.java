@@ -29,7 +29,7 @@ record QueueEndpoints(Messaging messaging, ClientEndpoints clients) {
                 "PUT",
                 "queues/:vhost/:name",
                 request -> ApiResponse.declared(messaging.declareQueue(
-                        request.caller(), DefinitionFormat.queue(request.name(), request.json()))));
+                        request.caller(), DefinitionFormat.queue(request.name(), request.declaration()))));
         routes.add("DELETE", "queues/:vhost/:name", this::delete);
         routes.add("DELETE", "queues/:vhost/:name/contents", this::purge);
         routes.add("POST", "queues/:vhost/:name/get", this::get);

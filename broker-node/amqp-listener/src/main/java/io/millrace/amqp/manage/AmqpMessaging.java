@@ -10,6 +10,7 @@ import io.millrace.amqp.topology.AmqpExchanges;
 import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
+import io.millrace.amqp.wire.Names;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -110,8 +111,10 @@ public final class AmqpMessaging implements Messaging {
     @Override
     public boolean declareExchange(Caller caller, ExchangeDefinition wanted) {
         BlockingCalls.checkEncodable(wanted.arguments(), wanted.name(), wanted.type());
+        AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
+        String name = exchanges.resolve(wanted.name());
         var method = new ClientMethod.ExchangeDeclare(
-                wanted.name(),
+                name,
                 wanted.type(),
                 false,
                 wanted.durable(),
@@ -119,12 +122,11 @@ public final class AmqpMessaging implements Messaging {
                 wanted.internal(),
                 false,
                 wanted.arguments());
-        AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
-        boolean isNew = stored(caller).get(wanted.name()) == null;
+        boolean isNew = stored(caller).get(name) == null;
         return calls.run(
                 caller,
                 method,
-                "exchange/" + wanted.name(),
+                "exchange/" + name,
                 () -> exchanges
                         .declare(method, () -> Rights.check(caller, Rights.ofCreation(method)))
                         .thenApply(done -> isNew));
@@ -170,12 +172,23 @@ public final class AmqpMessaging implements Messaging {
 
     @Override
     public boolean bind(Caller caller, BindingDefinition binding) {
-        return change(caller, binding, true);
+        return change(caller, resolve(caller, binding), true);
     }
 
     @Override
     public boolean unbind(Caller caller, BindingDefinition binding) {
-        return change(caller, binding, false);
+        return change(caller, resolve(caller, binding), false);
+    }
+
+    private BindingDefinition resolve(Caller caller, BindingDefinition binding) {
+        AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
+        String destination = binding.destination();
+        return new BindingDefinition(
+                exchanges.resolve(binding.source()),
+                binding.isToQueue() ? Names.withoutLineBreaks(destination) : exchanges.resolve(destination),
+                binding.isToQueue(),
+                binding.routingKey(),
+                binding.arguments());
     }
 
     private boolean change(Caller caller, BindingDefinition binding, boolean isAdded) {
@@ -269,7 +282,8 @@ public final class AmqpMessaging implements Messaging {
     @Override
     public boolean declareQueue(Caller caller, QueueDefinition queue) {
         BlockingCalls.checkEncodable(queue.arguments(), queue.name());
-        String resource = "queue/" + queue.name();
+        String name = Names.withoutLineBreaks(queue.name());
+        String resource = "queue/" + name;
         if (queue.kind() != QueueDefinition.Kind.SHARED) {
             throw Faults.invalid(resource, "Only shared queues can be declared without an AMQP connection.");
         }
@@ -278,9 +292,8 @@ public final class AmqpMessaging implements Messaging {
             arguments.put(Declaration.POLICY_ARGUMENTS, String.join(",", new TreeSet<>(queue.policyArguments())));
         }
         var method = new ClientMethod.QueueDeclare(
-                queue.name(), false, queue.durable(), false, queue.autoDelete(), false, arguments);
-        var wanted = new AmqpQueues.Wanted(
-                caller.qualify(queue.name()), queue.durable(), false, queue.autoDelete(), arguments);
+                name, false, queue.durable(), false, queue.autoDelete(), false, arguments);
+        var wanted = new AmqpQueues.Wanted(caller.qualify(name), queue.durable(), false, queue.autoDelete(), arguments);
         AmqpQueue known = services.queues().find(wanted.queue());
         return calls.run(caller, method, resource, () -> {
             if (known != null) {

@@ -16,7 +16,11 @@ public final class RoutingKeys {
 
     private RoutingKeys() {}
 
-    /** @throws AmqpException if one of the headers is no array of texts */
+    /**
+     * Ignores elements of the headers that are not strings.
+     *
+     * @throws AmqpException if one of the headers is not an array
+     */
     public static List<String> of(String routingKey, Map<String, @Nullable Object> headers) {
         if (!headers.containsKey(CC) && !headers.containsKey(BCC)) {
             return List.of(routingKey);
@@ -24,11 +28,11 @@ public final class RoutingKeys {
         List<String> keys = new ArrayList<>(List.of(routingKey));
         for (String name : List.of(CC, BCC)) {
             Object more = headers.getOrDefault(name, List.of());
-            if (!(more instanceof List<?> all) || !all.stream().allMatch(String.class::isInstance)) {
+            if (!(more instanceof List<?> all)) {
                 throw AmqpException.preconditionFailed(
                         "invalid message: the header " + name + " must be an array of strings");
             }
-            all.forEach(key -> keys.add(String.valueOf(key)));
+            all.stream().filter(String.class::isInstance).forEach(key -> keys.add(String.valueOf(key)));
         }
         return keys;
     }
