@@ -15,7 +15,6 @@ import io.millrace.broker.frontend.FrontEnd;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
-import io.millrace.broker.manage.BrokerSurvey;
 import io.millrace.broker.manage.QueueMeter;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.error.FaultException;
@@ -73,7 +72,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         QueueMeter meter = new QueueMeter(
                 core.partitions(),
                 core.queues().dispatch(),
-                new BrokerSurvey(core.partitions()::image, around.leaders(), around.nanos()));
+                core.management().clients().brokers());
         core.management().install(new AmqpMessaging(services, core.partitions(), meter, loops));
         core.management().clients().add(server.clients(config.cluster().brokerId()));
         Running running = new Running(server, router, loops, new AmqpPorts(config, core, around));

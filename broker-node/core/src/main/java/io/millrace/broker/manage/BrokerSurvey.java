@@ -5,15 +5,22 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.common.Faults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Queries all brokers of the cluster concurrently. Thread safe. */
-public record BrokerSurvey(Supplier<ClusterImage> image, LeaderClient leaders, LongSupplier nanos) {
+/**
+ * Queries all brokers of the cluster concurrently. Thread safe.
+ *
+ * @param isReachable selects the brokers to query. One that hangs would delay every survey
+ */
+public record BrokerSurvey(
+        Supplier<ClusterImage> image, LeaderClient leaders, IntPredicate isReachable, LongSupplier nanos) {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** @param missing the brokers that failed, or did not respond in time */
@@ -31,7 +38,12 @@ public record BrokerSurvey(Supplier<ClusterImage> image, LeaderClient leaders, L
                 .map(BrokerEntry::id)
                 .sorted()
                 .toList();
-        List<ItemResult<List<T>>> results = Parallel.each(brokers, question);
+        List<ItemResult<List<T>>> results = Parallel.each(brokers, broker -> {
+            if (!isReachable.test(broker)) {
+                throw Faults.unavailable("broker/" + broker, "The broker is unreachable.");
+            }
+            return question.apply(broker);
+        });
         List<T> values = new ArrayList<>();
         List<Integer> missing = new ArrayList<>();
         for (int i = 0; i < brokers.size(); i++) {

@@ -51,6 +51,10 @@ public final class Clients {
         });
     }
 
+    public BrokerSurvey brokers() {
+        return brokers;
+    }
+
     public void add(Source source) {
         sources.add(source);
     }

@@ -442,6 +442,10 @@ public final class Membership implements AutoCloseable {
         return streams;
     }
 
+    public boolean isConnected(int broker) {
+        return streams.connected().contains(broker);
+    }
+
     @Override
     public void close() {
         heard.raft = null;

@@ -147,6 +147,11 @@ final class ClusterMember implements ClusterRole {
     }
 
     @Override
+    public boolean isReachable(int broker) {
+        return broker == host.brokerId() || membership.isConnected(broker);
+    }
+
+    @Override
     public LeaderClient leaders() {
         return leaders;
     }

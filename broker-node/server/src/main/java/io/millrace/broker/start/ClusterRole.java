@@ -59,6 +59,9 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
     /** Returns the same client on each call. */
     LeaderClient leaders();
 
+    /** Whether a broker is this one, or responds to its heartbeats. */
+    boolean isReachable(int broker);
+
     /** Returns the check of any broker's replicas, given that of this broker's. */
     Verification.Replicas replicaChecks(ReplicaCheck local);
 

@@ -181,7 +181,7 @@ public record CoreParts(
                         view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
                 new Erasures(view::image, toShards, environment.time(), nanos),
                 new Management(
-                        new Clients(new BrokerSurvey(view::image, role.leaders(), nanos)),
+                        new Clients(new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos)),
                         namespaces,
                         parts.pool("management", MANAGEMENT_THREADS)),
                 authentication.logins(),

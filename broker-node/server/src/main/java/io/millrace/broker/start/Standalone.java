@@ -89,6 +89,11 @@ record Standalone(Host host, OwnReplicas own, LeaderClient leaders, Semaphore me
     }
 
     @Override
+    public boolean isReachable(int broker) {
+        return broker == host.brokerId();
+    }
+
+    @Override
     public Verification.Replicas replicaChecks(ReplicaCheck local) {
         return (broker, request, sink) -> local.run(request, sink);
     }
