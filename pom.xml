@@ -78,11 +78,12 @@
     <it.excluded>full</it.excluded>
     <test.reports>reports</test.reports>
     <test.forks>2</test.forks>
+    <test.collector>Parallel</test.collector>
 
     <!-- Forked test JVMs. JaCoCo fills argLine (profile "coverage"); the profile "jdk24" fills jdk.test.args. -->
     <argLine/>
     <jdk.test.args/>
-    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=2g -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseParallelGC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=2</test.jvm.args>
+    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=2g -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+Use${test.collector}GC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=2</test.jvm.args>
 
     <!--
       Error Prone. Its warnings count as errors under -Werror; those off below are matters of taste:
@@ -639,6 +640,8 @@
         <test.reports>full-reports</test.reports>
         <!-- Tests with several brokers wait more than they work. -->
         <test.forks>3</test.forks>
+        <!-- G1 can use the whole heap for large messages. -->
+        <test.collector>G1</test.collector>
       </properties>
     </profile>
     <profile>
