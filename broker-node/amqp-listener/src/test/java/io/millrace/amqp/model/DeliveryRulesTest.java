@@ -3,8 +3,9 @@ package io.millrace.amqp.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP;
-import io.millrace.amqp.model.Mutant.Edit;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Mutant;
+import io.millrace.testing.Mutant.Edit;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -118,7 +119,7 @@ class DeliveryRulesTest {
                 new Edit(AMQP + "../queue/Declaration.java", " LOOK_AHEAD = 1_000", " LOOK_AHEAD = 2"));
         try (Mutant mutant = Mutant.compile(edits, directory)) {
             for (long seed = 0; seed < Integer.getInteger("millrace.seeds", 500); seed++) {
-                assertThat(mutant.failure(seed)).as("seed %d", seed).isEmpty();
+                assertThat(mutant.failure(Scenario.class, seed)).as("seed %d", seed).isEmpty();
             }
         }
     }
@@ -129,7 +130,7 @@ class DeliveryRulesTest {
             for (Invariant invariant : invariants) {
                 long seed = firstViolation(mutant, invariant, firstSeed);
                 System.out.println("With the edit of " + edits[0].file() + ", seed " + seed + " fails: "
-                        + Scenario.summary(mutant.failure(seed)));
+                        + Scenario.summary(mutant.failure(Scenario.class, seed)));
                 assertThat(Scenario.failure(seed))
                         .as("seed %d without the edit", seed)
                         .isEmpty();
@@ -140,7 +141,7 @@ class DeliveryRulesTest {
     private static long firstViolation(Mutant mutant, Invariant invariant, long firstSeed)
             throws ReflectiveOperationException {
         for (long seed = firstSeed; seed < firstSeed + MAX_SEEDS; seed++) {
-            if (mutant.failure(seed).startsWith(invariant + ":")) {
+            if (mutant.failure(Scenario.class, seed).startsWith(invariant + ":")) {
                 return seed;
             }
         }

@@ -1,4 +1,4 @@
-package io.millrace.amqp.model;
+package io.millrace.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,22 +16,22 @@ import java.util.List;
 import javax.tools.ToolProvider;
 
 /** Loads a second copy of the broker and of the model, in which some source files are edited. */
-final class Mutant extends URLClassLoader {
+public final class Mutant extends URLClassLoader {
     private static final List<String> COPIED =
-            List.of("io.millrace.replication.", "io.millrace.broker.", "io.millrace.amqp.");
+            List.of("io.millrace.replication.", "io.millrace.broker.", "io.millrace.amqp.", "io.millrace.kafka.");
 
     /**
      * Replaces a text that occurs exactly once.
      *
-     * @param file relative to this module
+     * @param file relative to the module of the test
      */
-    record Edit(String file, String text, String replacement) {}
+    public record Edit(String file, String text, String replacement) {}
 
     private Mutant(Path classes) throws IOException {
         super(new URL[] {classes.toUri().toURL()}, Mutant.class.getClassLoader());
     }
 
-    static Mutant compile(List<Edit> edits, Path directory) throws IOException {
+    public static Mutant compile(List<Edit> edits, Path directory) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
                 "-proc:none",
                 "-encoding",
@@ -56,9 +56,9 @@ final class Mutant extends URLClassLoader {
         return new Mutant(directory);
     }
 
-    /** Returns {@link Scenario#failure} of this copy. */
-    String failure(long seed) throws ReflectiveOperationException {
-        Method method = loadClass(Scenario.class.getName()).getDeclaredMethod("failure", long.class);
+    /** Returns the result of the static method {@code String failure(long seed)} of this copy of a model. */
+    public String failure(Class<?> model, long seed) throws ReflectiveOperationException {
+        Method method = loadClass(model.getName()).getDeclaredMethod("failure", long.class);
         method.setAccessible(true);
         return (String) method.invoke(null, seed);
     }
