@@ -34,7 +34,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state of groups whose members assign the partitions themselves, as in Kafka's classic protocol. A
+ * The replicated state of Kafka's groups. The classic and the consumer protocol both use the kind CLASSIC. A
  * front-end coordinates them. Thread safe; calls block for up to their deadline, except where they return a future.
  */
 public record ClassicGroups(
@@ -137,7 +137,10 @@ public record ClassicGroups(
     /** Makes a group without members a classic one. */
     private MembersRow.Stored convert(Shard home, Group group, long deadlineNanos) {
         refuseNativeMembers(home, group, deadlineNanos);
-        int generation = (int) Math.min(Integer.MAX_VALUE, highestEpoch(group.id(), deadlineNanos));
+        // The row of earlier Kafka members outlives native ones, and refuses a lower generation.
+        MembersRow.Stored earlier = home.groups().members(group.id());
+        int ownerEpoch = (int) Math.min(Integer.MAX_VALUE, highestEpoch(group.id(), deadlineNanos));
+        int generation = Math.max(ownerEpoch, earlier == null ? 0 : earlier.generation());
         String resource = GroupName.resource(QualifiedName.ofKey(group.name()));
         Waiting.await(
                         home.putMembers(group.id(), generation, 0, ByteBuffer.allocate(0), deadlineNanos),

@@ -41,6 +41,19 @@ final class ClassicGroupsTest {
     }
 
     @Test
+    void kafkaClientsReturnAfterNativeMembersWithTheirLastGeneration(@TempDir Path directory) throws Exception {
+        try (OneShard broker = new OneShard(directory)) {
+            UUID id = broker.open("shared").id();
+            broker.shard
+                    .putMembers(id, 9, 0, ByteBuffer.allocate(0), broker.deadline)
+                    .get();
+            broker.execute(new ShardCommand.SetOwners(id, List.of(), List.of()));
+
+            assertThat(broker.open("shared").members().generation()).isEqualTo(9);
+        }
+    }
+
+    @Test
     void namesThatTheLastReleaseRefusesNeedTheNewFormats(@TempDir Path directory) {
         try (OneShard broker = new OneShard(directory)) {
             ClassicGroups groups = broker.groups.classic();
