@@ -23,6 +23,11 @@
       <artifactId>kafka-clients</artifactId>
       <scope>compile</scope>
     </dependency>
+    <!-- Subscription patterns have the syntax of RE2. -->
+    <dependency>
+      <groupId>com.google.re2j</groupId>
+      <artifactId>re2j</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>

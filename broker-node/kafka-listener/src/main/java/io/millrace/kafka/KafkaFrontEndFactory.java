@@ -57,6 +57,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
 
     private static final int BULK_CALLS = 2;
     private static final int GROUP_CALLS = 32;
+    private static final int ASSIGNORS = 4;
     private static final int QUEUED_CALLS = 10_000;
 
     @Override
@@ -99,6 +100,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         groupThread.setRemoveOnCancelPolicy(true);
         groupThread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         ExecutorService groupCalls = blockingPool("kafka-group-calls", GROUP_CALLS);
+        ExecutorService assignors = blockingPool("kafka-assignors", ASSIGNORS);
         Rebalances rebalances = new Rebalances();
         rebalances.publish(around.metrics());
         KafkaGroupCoordinator groups = new KafkaGroupCoordinator(
@@ -106,6 +108,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                 new CoordinatorThread(groupThread, Time.system(), around.nanos()),
                 core.localShards(),
                 groupCalls,
+                assignors,
                 new ClassicGroup.Limits(
                         kafka.groups().maxMembers(),
                         kafka.groups().initialDelay().toNanos()),
@@ -179,6 +182,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                 bulkCalls.shutdownNow();
                 groupThread.shutdownNow();
                 groupCalls.shutdownNow();
+                assignors.shutdownNow();
             }
         };
     }

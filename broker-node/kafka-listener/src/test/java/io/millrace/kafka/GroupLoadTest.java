@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.ClassicGroup;
+import io.millrace.kafka.group.state.KafkaGroup;
 import io.millrace.kafka.metrics.Rebalances;
 import io.millrace.replication.shard.Shard;
 import io.millrace.time.Time;
@@ -80,7 +81,7 @@ class GroupLoadTest {
 
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(loaded(coordinator)).containsExactly(Map.entry(GROUP, ClassicGroup.State.STABLE)));
+                        assertThat(loaded(coordinator)).containsExactly(Map.entry(GROUP, KafkaGroup.State.STABLE)));
         assertThat(calls).hasValue(failingCall + 2);
     }
 
@@ -103,13 +104,14 @@ class GroupLoadTest {
                 new CoordinatorThread(thread, Time.system(), System::nanoTime),
                 new LocalShards(() -> shards),
                 blocking,
+                Runnable::run,
                 new ClassicGroup.Limits(10, 0),
                 new Rebalances());
         coordinator.start();
         return coordinator;
     }
 
-    private static Map<String, ClassicGroup.State> loaded(KafkaGroupCoordinator coordinator) {
+    private static Map<String, KafkaGroup.State> loaded(KafkaGroupCoordinator coordinator) {
         return coordinator
                 .states(Caller.BROKER)
                 .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)

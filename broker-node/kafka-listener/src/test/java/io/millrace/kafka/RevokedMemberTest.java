@@ -1,6 +1,8 @@
 package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.Access;
 import io.millrace.testing.FullStage;
@@ -13,6 +15,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -86,6 +90,46 @@ final class RevokedMemberTest {
     void aMemberLeavesWithItsLogin() throws Exception {
         secured.user("eve", true);
         takesOver("eve", () -> secured.access().changePassword("eve", "another long password"));
+    }
+
+    @Test
+    void theConsumerProtocolAssignsAndShowsOnlyPermittedTopics() throws Exception {
+        secured.user("kim", false);
+        var inGroup = SecuredKafka.rule("kim", Access.Operation.READ, Access.Kind.GROUP, "hidden");
+        secured.access()
+                .addRules(
+                        List.of(inGroup, SecuredKafka.rule("kim", Access.Operation.READ, Access.Kind.TOPIC, "orders")));
+        Map<String, Object> ann = secured.client("PLAIN", "ann", SecuredKafka.PASSWORD);
+        Map<String, Object> kim = secured.client("PLAIN", "kim", SecuredKafka.PASSWORD);
+        kim.putAll(PolledConsumers.CONSUMER);
+        try (Admin admin = Admin.create(ann);
+                Admin limited = Admin.create(kim);
+                PolledConsumers group = new PolledConsumers(ann, admin, "hidden", 1)) {
+            group.start(kim);
+            assertThatThrownBy(() -> group.pollUntil(() -> false)).isInstanceOf(TopicAuthorizationException.class);
+            group.members.remove(0).close(CloseOptions.timeout(Duration.ZERO));
+
+            KafkaConsumer<String, String> byPattern = group.create(kim);
+            byPattern.subscribe(new SubscriptionPattern(".*"));
+            group.pollUntil(() -> byPattern.assignment().size() == 2);
+            assertThat(assignmentSizes(limited)).containsExactly(2);
+
+            group.start(PolledConsumers.CONSUMER);
+            group.pollUntil(() -> !group.members.get(1).assignment().isEmpty());
+            assertThatThrownBy(() -> assignmentSizes(limited)).hasCauseInstanceOf(TopicAuthorizationException.class);
+
+            secured.access().removeRules(List.of(inGroup));
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> assignmentSizes(admin).equals(List.of(1)));
+            group.members.remove(0).close(CloseOptions.timeout(Duration.ZERO));
+        }
+    }
+
+    private static List<Integer> assignmentSizes(Admin admin) throws Exception {
+        return admin.describeConsumerGroups(List.of("hidden")).all().get().values().stream()
+                .flatMap(group -> group.members().stream())
+                .map(member -> member.assignment().topicPartitions().size())
+                .toList();
     }
 
     @Test

@@ -108,6 +108,8 @@ final class RightsTest {
         all.put(51, "{deletions: [{name: 'NAME', mechanism: 1}]}");
         all.put(74, "{resourceTypes: [2]}");
         all.put(75, "{topics: [{name: 'NAME'}]}");
+        all.put(68, "{groupId: 'NAME', memberId: 'm', memberEpoch: 1}");
+        all.put(69, "{groupIds: ['NAME']}");
         return all;
     }
 

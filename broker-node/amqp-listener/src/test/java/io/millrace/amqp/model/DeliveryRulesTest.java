@@ -119,7 +119,9 @@ class DeliveryRulesTest {
                 new Edit(AMQP + "../queue/Declaration.java", " LOOK_AHEAD = 1_000", " LOOK_AHEAD = 2"));
         try (Mutant mutant = Mutant.compile(edits, directory)) {
             for (long seed = 0; seed < Integer.getInteger("millrace.seeds", 500); seed++) {
-                assertThat(mutant.failure(Scenario.class, seed)).as("seed %d", seed).isEmpty();
+                assertThat(mutant.failure(Scenario.class, seed))
+                        .as("seed %d", seed)
+                        .isEmpty();
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.millrace.broker.group;
 
 import com.google.common.base.CharMatcher;
+import com.google.common.collect.Iterables;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.GroupView.MemberView;
 import io.millrace.broker.group.state.GroupView.SeatView;
@@ -20,7 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Shows the members of a classic group in the form of native ones. Pure. */
+/** Shows the members of a Kafka group in the form of native ones. Pure. */
 final class ClassicView {
     private ClassicView() {}
 
@@ -30,7 +31,8 @@ final class ClassicView {
         for (GroupMember one : members.group().getMembersList()) {
             UUID id = id(one.getId());
             int before = seats.size();
-            for (AssignedTopic assigned : one.getTopicsList()) {
+            for (AssignedTopic assigned :
+                    Iterables.concat(one.getTopicsList(), one.getConsumer().getRevokingList())) {
                 Topic topic = image.topic(namespace.qualify(assigned.getName()));
                 for (int number : assigned.getPartitionsList()) {
                     // A client wrote the assignment, so it may name any partition.
@@ -68,7 +70,7 @@ final class ClassicView {
                 printable(member.getInstance()),
                 member.getClientId(),
                 member.getHost(),
-                "",
+                printable(member.getConsumer().getRack()),
                 member.getTopicsList().stream()
                         .map(topic -> printable(topic.getName()))
                         .collect(Collectors.toSet()),

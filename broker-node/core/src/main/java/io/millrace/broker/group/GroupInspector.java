@@ -18,6 +18,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.GroupMembers;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.Ownership;
 import io.millrace.replication.state.PartitionId;
@@ -105,13 +106,13 @@ public record GroupInspector(
                     ? null
                     : ClassicView.of(known.name().namespace(), members, partitions.image());
             int owned = view == null ? 0 : view.partitions().size();
-            return new Description(summary(known, view, owned, members.group().getProtocolType()), view, List.of());
+            return new Description(summary(known, view, owned, members.group()), view, List.of());
         }
         GroupView view = Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos);
         int owned = (int) known.home().groups().owners(known.id()).stream()
                 .filter(one -> one.owner() != null)
                 .count();
-        return new Description(summary(known, view, owned, "consumer"), view, List.of());
+        return new Description(summary(known, view, owned, null), view, List.of());
     }
 
     /** Returns the paused partitions. Kafka's clients ignore a pause from the time before they used the group. */
@@ -124,7 +125,9 @@ public record GroupInspector(
                         .collect(Collectors.toSet());
     }
 
-    private static GroupSummary summary(HomeGroup known, @Nullable GroupView view, int owned, String protocolType) {
+    /** @param kafka null: the group is a native one */
+    private static GroupSummary summary(
+            HomeGroup known, @Nullable GroupView view, int owned, @Nullable GroupMembers kafka) {
         GroupSummary.State state = known.group().state() == Group.State.DELETING
                 ? GroupSummary.State.DELETING
                 : view == null || view.members().isEmpty()
@@ -138,7 +141,8 @@ public record GroupInspector(
                 owned,
                 paused(known).size(),
                 known.group().kind() == Group.Kind.CLASSIC,
-                protocolType);
+                kafka == null ? "consumer" : kafka.getProtocolType(),
+                kafka != null && kafka.hasConsumer());
     }
 
     public Description describe(Caller caller, String name, long deadlineNanos) {

@@ -8,6 +8,7 @@ import java.util.UUID;
  * @param isClassic whether Kafka's clients use the group, or were the last to use it
  * @param protocolType for Kafka's clients: {@code consumer} or {@code connect}, for example; empty: the group is classic
  *     and never had members
+ * @param usesConsumerProtocol whether Kafka's clients use the group with {@code group.protocol=consumer}
  */
 public record GroupSummary(
         String name,
@@ -17,7 +18,8 @@ public record GroupSummary(
         int ownedPartitions,
         int pausedPartitions,
         boolean isClassic,
-        String protocolType) {
+        String protocolType,
+        boolean usesConsumerProtocol) {
     public enum State {
         /** The group has no members. */
         EMPTY,

@@ -1,8 +1,10 @@
 package io.millrace.kafka.api;
 
+import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.Formats;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,12 +33,17 @@ import org.jspecify.annotations.Nullable;
  * All served APIs. An API is announced only when all of it works, because clients change their behaviour by what is
  * announced. Kafka's own tables ({@code ApiKeys}) are not loaded: they cost a third of a second of CPU time at startup.
  *
- * <p>Some APIs write entries of {@link Formats#SECOND}. A cluster whose upgrade is not finalised does not announce them.
+ * <p>Some APIs write entries of {@link Formats#SECOND} or {@link Formats#THIRD}.
+ * A cluster whose upgrade is not finalised does not announce them.
  */
 public final class Apis {
+    /** ConsumerGroupHeartbeat and ConsumerGroupDescribe. */
+    private static final Set<Integer> NEED_THIRD_FORMATS = Set.of(68, 69);
+
     private final KafkaCore core;
     private final Map<Short, Api> byKey;
-    private final Map<Short, Api> withNewFormats;
+    private final Map<Short, Api> withSecondFormats;
+    private final Map<Short, Api> withThirdFormats;
 
     /** @param groups the APIs of consumer groups */
     public Apis(KafkaCore core, List<Api> groups) {
@@ -72,10 +79,12 @@ public final class Apis {
                 Api.of(33, 0, 2, 2, AlterConfigsRequestData::new, new AlterConfigs(core)),
                 Api.of(37, 0, 3, 2, CreatePartitionsRequestData::new, new CreatePartitions(core)),
                 Api.of(44, 0, 1, 1, IncrementalAlterConfigsRequestData::new, new IncrementalAlterConfigs(core)));
-        withNewFormats = Stream.of(all, changes, groups)
+        withThirdFormats = Stream.of(all, changes, groups)
                 .flatMap(List::stream)
                 .map(this::measured)
                 .collect(Collectors.toUnmodifiableMap(Api::key, Function.identity()));
+        withSecondFormats =
+                Map.copyOf(Maps.filterKeys(withThirdFormats, key -> !NEED_THIRD_FORMATS.contains((int) key)));
     }
 
     private Api measured(Api api) {
@@ -92,6 +101,6 @@ public final class Apis {
 
     /** Returns the APIs by key that a cluster with these formats serves. */
     Map<Short, Api> served(int formats) {
-        return formats >= Formats.SECOND ? withNewFormats : byKey;
+        return formats >= Formats.THIRD ? withThirdFormats : formats >= Formats.SECOND ? withSecondFormats : byKey;
     }
 }

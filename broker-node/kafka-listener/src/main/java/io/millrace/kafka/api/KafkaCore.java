@@ -182,11 +182,15 @@ public record KafkaCore(
     }
 
     static Uuid id(Topic topic) {
-        return new Uuid(topic.id().getMostSignificantBits(), topic.id().getLeastSignificantBits());
+        return id(topic.id());
+    }
+
+    public static Uuid id(UUID topic) {
+        return new Uuid(topic.getMostSignificantBits(), topic.getLeastSignificantBits());
     }
 
     /** Returns the id of a topic; null for Kafka's zero id, which means that the request contains the topic's name. */
-    static @Nullable UUID id(Uuid id) {
+    public static @Nullable UUID id(Uuid id) {
         return Uuid.ZERO_UUID.equals(id) ? null : new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 

@@ -58,6 +58,11 @@ public final class KafkaError {
     public static final short DUPLICATE_RESOURCE = 92;
     public static final short UNACCEPTABLE_CREDENTIAL = 93;
     public static final short UNKNOWN_TOPIC_ID = 100;
+    public static final short FENCED_MEMBER_EPOCH = 110;
+    public static final short UNRELEASED_INSTANCE_ID = 111;
+    public static final short UNSUPPORTED_ASSIGNOR = 112;
+    public static final short STALE_MEMBER_EPOCH = 113;
+    public static final short INVALID_REGULAR_EXPRESSION = 128;
 
     private KafkaError() {}
 }

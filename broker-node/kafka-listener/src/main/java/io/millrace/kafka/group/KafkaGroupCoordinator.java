@@ -17,10 +17,16 @@ import io.millrace.error.FaultException;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.state.Action;
 import io.millrace.kafka.group.state.ClassicGroup;
+import io.millrace.kafka.group.state.ConsumerGroup;
+import io.millrace.kafka.group.state.ConsumerHeartbeat;
+import io.millrace.kafka.group.state.ConsumerSnapshot;
 import io.millrace.kafka.group.state.Join;
+import io.millrace.kafka.group.state.KafkaGroup;
 import io.millrace.kafka.group.state.Snapshot;
+import io.millrace.kafka.group.state.StoredGroup;
 import io.millrace.kafka.metrics.Rebalances;
 import io.millrace.kafka.security.ConnectionLogin;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,11 +36,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coordinates the classic groups whose home shards this broker leads. One thread passes the events of each group to its
+ * Coordinates the Kafka groups whose home shards this broker leads. One thread passes the events of each group to its
  * state machine. Thread safe; no method blocks.
  */
 public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
@@ -49,19 +56,27 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
     /** Decides about requests for groups that do not exist; it never receives an event. */
     private final ClassicGroup missing;
 
-    /** @param blocking runs calls to shards */
+    /** The same for the consumer protocol. */
+    private final ConsumerGroup missingConsumers;
+
+    /**
+     * @param blocking runs calls to shards
+     * @param assignors computes the targets of consumer groups
+     */
     public KafkaGroupCoordinator(
             ClassicGroups groups,
             CoordinatorThread thread,
             LocalShards shards,
             Executor blocking,
+            Executor assignors,
             ClassicGroup.Limits limits,
             Rebalances rebalances) {
         this.groups = groups;
         this.thread = thread;
         this.blocking = blocking;
         this.missing = new ClassicGroup(Snapshot.empty(0), limits, 0);
-        this.running = new RunningGroups(groups, thread, shards, blocking, limits, rebalances);
+        this.missingConsumers = new ConsumerGroup(new ConsumerSnapshot(0, 0, 0, List.of()), limits.maxMembers(), 0);
+        this.running = new RunningGroups(groups, thread, shards, blocking, assignors, limits, rebalances);
     }
 
     /** Starts to take over the groups of shards that this broker begins to lead. */
@@ -151,11 +166,12 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
 
     private CompletableFuture<Action.Joined> join(
             RunningGroup group, ConnectionLogin login, LongFunction<Join> request) {
-        long base = group.state.isIdle()
+        group.prepare(request.apply(0));
+        long base = group.state().isIdle()
                 ? RunningGroup.heapBytes(group.opened.name().name())
                 : 0;
-        admit(login, group, base + group.state.growth(request.apply(0)));
-        return group.join(number -> group.state.join(request.apply(number), thread.nanos()))
+        admit(login, group, base + group.state().growth(request.apply(0)));
+        return group.join(number -> group.state().join(request.apply(number), thread.nanos()))
                 .thenApply(joined -> {
                     if (joined.error() == KafkaError.NONE) {
                         group.heard(joined.memberId(), login);
@@ -168,7 +184,7 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
         groups.memory().admit(login, growthBytes, GroupName.resource(group.opened.name()));
     }
 
-    /** Parameters: as for {@link ClassicGroup#sync}. */
+    /** Parameters: as for {@link KafkaGroup#sync}. */
     public CompletableFuture<Action.Synced> sync(
             ConnectionLogin login,
             String name,
@@ -191,9 +207,9 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
                         return CompletableFuture.completedFuture(
                                 new Action.Synced(0, KafkaError.UNKNOWN_MEMBER_ID, "", "", ByteString.EMPTY));
                     }
-                    admit(login, group, group.state.growth(member, assignments));
-                    return group.sync(number -> group.state.sync(
-                            number, member, instance, generation, type, protocol, assignments, thread.nanos()));
+                    admit(login, group, group.state().growth(member, assignments));
+                    return group.sync(number -> group.state()
+                            .sync(number, member, instance, generation, type, protocol, assignments, thread.nanos()));
                 }));
     }
 
@@ -204,12 +220,44 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
             if (group == null) {
                 return CompletableFuture.completedFuture(KafkaError.UNKNOWN_MEMBER_ID);
             }
-            short error = group.state.heartbeat(member, instance, generation, thread.nanos());
+            short error = group.state().heartbeat(member, instance, generation, thread.nanos());
             if (error == KafkaError.NONE) {
                 group.heard(member, login);
             }
             return CompletableFuture.completedFuture(error);
         });
+    }
+
+    /** Processes a heartbeat of the consumer protocol. Creates the group only for a join that it accepts. */
+    public CompletableFuture<Action.Reconciled> heartbeat(ConnectionLogin login, String name, ConsumerHeartbeat beat) {
+        LongConsumer admit = bytes -> groups.memory().admit(login, bytes, GroupName.resource(name));
+        return asMember(login.caller(), name, group -> {
+            if (group != null) {
+                return group.heartbeat(beat, login, admit);
+            }
+            short error = missingConsumers.error(beat);
+            if (error != KafkaError.NONE) {
+                return RunningGroup.refused(error);
+            }
+            admit.accept(RunningGroup.heapBytes(name) + missingConsumers.growth(beat));
+            return running.with(
+                    login.caller().qualify(name),
+                    true,
+                    created -> present(created).heartbeat(beat, login, admit));
+        });
+    }
+
+    /** Returns why a member may not read the positions of its group; 0: it may. Classic groups do not check this. */
+    public CompletableFuture<Short> fetchError(Caller caller, String name, String member, int epoch) {
+        return with(
+                caller,
+                Operation.DESCRIBE,
+                name,
+                false,
+                group -> CompletableFuture.completedFuture(
+                        group != null && group.state() instanceof ConsumerGroup consumers
+                                ? consumers.fetchError(member, epoch)
+                                : KafkaError.NONE));
     }
 
     /** A member that leaves: its id, or its instance name. */
@@ -223,7 +271,7 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
                 errors.add(
                         group == null
                                 ? KafkaError.UNKNOWN_MEMBER_ID
-                                : group.state.leave(one.member(), one.instance(), thread.nanos()));
+                                : group.state().leave(one.member(), one.instance(), thread.nanos()));
             }
             if (group == null) {
                 return CompletableFuture.completedFuture(errors);
@@ -263,9 +311,9 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
     }
 
     /** A group as its coordinator sees it. */
-    public record View(Opened group, ClassicGroup.State state, Snapshot snapshot) {}
+    public record View(Opened group, KafkaGroup.State state, StoredGroup snapshot) {}
 
-    /** Returns a group; null: there is no classic group of that name. */
+    /** Returns a group; null: there is no Kafka group of that name. */
     public CompletableFuture<@Nullable View> view(Caller caller, String name) {
         return with(
                 caller,
@@ -276,20 +324,24 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
     }
 
     private static View view(RunningGroup group) {
-        return new View(group.opened, group.state.state(), group.state.snapshot());
+        return new View(group.opened, group.state().state(), group.state().snapshot());
     }
 
     /** Returns the states of the loaded groups of the caller's namespace, by name. */
-    public CompletableFuture<Map<String, ClassicGroup.State>> states(Caller caller) {
+    public CompletableFuture<Map<String, KafkaGroup.State>> states(Caller caller) {
         return thread.call(() -> {
-            Map<String, ClassicGroup.State> states = new HashMap<>();
+            Map<String, KafkaGroup.State> states = new HashMap<>();
             running.all().forEach((name, group) -> {
                 if (name.namespace().equals(caller.namespace())) {
-                    states.put(name.name(), group.state.state());
+                    states.put(name.name(), group.state().state());
                 }
             });
             return CompletableFuture.completedFuture(states);
         });
+    }
+
+    private static boolean usesEpochs(RunningGroup group, String member) {
+        return group.state() instanceof ConsumerGroup consumers && consumers.member(member) != null;
     }
 
     private static RunningGroup present(@Nullable RunningGroup group) {
@@ -302,6 +354,8 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
     /**
      * Commits positions. Creates the group only for a client that is no member and has something to store.
      *
+     * @param generation or the member epoch
+     * @param hasEpochs whether the version of the request is one for members of the consumer protocol
      * @param byShard the positions, by the shard of their partition
      * @return the error; 0: all positions are stored; GROUP_ID_NOT_FOUND: a member named a group that does not exist
      */
@@ -311,17 +365,18 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
             String member,
             String instance,
             int generation,
+            boolean hasEpochs,
             Map<Integer, List<StoredPosition>> byShard) {
         boolean create = generation < 0 && !byShard.isEmpty();
-        return with(
-                caller,
-                Operation.READ,
-                name,
-                create,
-                group -> group != null
-                        ? commit(group, member, instance, generation, byShard, true)
-                        : CompletableFuture.completedFuture(
-                                generation < 0 ? KafkaError.NONE : KafkaError.GROUP_ID_NOT_FOUND));
+        return with(caller, Operation.READ, name, create, group -> {
+            if (group == null) {
+                return CompletableFuture.completedFuture(
+                        generation < 0 ? KafkaError.NONE : KafkaError.GROUP_ID_NOT_FOUND);
+            }
+            return !hasEpochs && usesEpochs(group, member)
+                    ? CompletableFuture.completedFuture(KafkaError.UNSUPPORTED_VERSION)
+                    : commit(group, member, instance, generation, byShard, true);
+        });
     }
 
     private CompletableFuture<Short> commit(
@@ -331,12 +386,16 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
             int generation,
             Map<Integer, List<StoredPosition>> byShard,
             boolean mayRetry) {
-        short error = group.state.commit(member, instance, generation, thread.nanos());
+        List<PartitionId> partitions = byShard.values().stream()
+                .flatMap(List::stream)
+                .map(StoredPosition::partition)
+                .toList();
+        short error = group.state().commit(member, instance, generation, partitions, thread.nanos());
         if (error != 0) {
             return CompletableFuture.completedFuture(error);
         }
         // The group's own generation, since that of a client that is no member is -1.
-        int current = group.state.generation();
+        int current = group.state().generation();
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         byShard.forEach((shard, positions) -> writes.add(group.commits.add(shard, current, positions)));
         return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
@@ -349,7 +408,11 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
                     boolean isRaised = fault.code() == ErrorCode.FENCED && fault.detail() instanceof Fault.Owner;
                     if (isRaised && fault.detail() instanceof Fault.Owner owner) {
                         // A reset by an operator took the partition under a higher epoch.
-                        group.state.raise((int) Math.min(Integer.MAX_VALUE - 1, owner.epoch()));
+                        group.state().raise((int) Math.min(Integer.MAX_VALUE - 1, owner.epoch()));
+                        group.tick();
+                        if (generation >= 0 && group.state() instanceof ConsumerGroup) {
+                            return CompletableFuture.completedFuture(KafkaError.UNKNOWN_MEMBER_ID);
+                        }
                     }
                     return isRaised && mayRetry && generation < 0
                             ? commit(group, member, instance, generation, byShard, false)

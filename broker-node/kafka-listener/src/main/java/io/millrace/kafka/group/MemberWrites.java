@@ -4,6 +4,7 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.state.Snapshot;
+import io.millrace.kafka.group.state.StoredGroup;
 import io.millrace.replication.state.CommandOutcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -25,8 +26,9 @@ final class MemberWrites {
     private @Nullable CompletableFuture<Short> running;
     private @Nullable Next next;
     private boolean isOutdated;
+    private boolean isRefused;
 
-    private record Next(Snapshot snapshot, CompletableFuture<Short> done) {}
+    private record Next(StoredGroup snapshot, CompletableFuture<Short> done) {}
 
     MemberWrites(Opened group, CoordinatorThread thread) {
         this.group = group;
@@ -34,7 +36,7 @@ final class MemberWrites {
     }
 
     /** Writes a state. The future completes later, when this state or a newer one was written. */
-    CompletableFuture<Short> add(Snapshot snapshot) {
+    CompletableFuture<Short> add(StoredGroup snapshot) {
         CompletableFuture<Short> done = next == null ? new CompletableFuture<>() : next.done();
         next = new Next(snapshot, done);
         writeNext();
@@ -55,6 +57,11 @@ final class MemberWrites {
     /** Whether the last write failed in a way that a retry can repair. */
     boolean isOutdated() {
         return isOutdated;
+    }
+
+    /** Whether the shard refused the last write, as it does after the group was deleted. */
+    boolean isRefused() {
+        return isRefused;
     }
 
     private void writeNext() {
@@ -88,6 +95,7 @@ final class MemberWrites {
     private void written(
             CompletableFuture<Short> done, @Nullable CommandOutcome<?> result, @Nullable Throwable failure) {
         isOutdated = failure != null;
+        isRefused = result != null && result.refusal() != null;
         if (result != null && result.refusal() == null) {
             end(done, KafkaError.NONE);
             return;

@@ -14,7 +14,16 @@ import io.millrace.error.FaultException;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.state.Action;
 import io.millrace.kafka.group.state.ClassicGroup;
+import io.millrace.kafka.group.state.ConsumerGroup;
+import io.millrace.kafka.group.state.ConsumerHeartbeat;
+import io.millrace.kafka.group.state.ConsumerMember;
+import io.millrace.kafka.group.state.ConsumerSnapshot;
+import io.millrace.kafka.group.state.Join;
+import io.millrace.kafka.group.state.KafkaGroup;
+import io.millrace.kafka.group.state.Migration;
 import io.millrace.kafka.group.state.Snapshot;
+import io.millrace.kafka.group.state.StoredGroup;
+import io.millrace.kafka.group.state.TopicLookup;
 import io.millrace.kafka.metrics.Rebalances;
 import io.millrace.kafka.security.ConnectionLogin;
 import java.util.HashMap;
@@ -22,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A group that this broker coordinates, in one term of its home shard. It executes the actions of its
- * {@link ClassicGroup}. Owned by the coordinator's thread.
+ * {@link KafkaGroup}, and replaces it when the group changes its protocol. Owned by the coordinator's thread.
  */
 final class RunningGroup {
     private static final Logger LOG = LoggerFactory.getLogger(RunningGroup.class);
@@ -38,19 +48,20 @@ final class RunningGroup {
     private static final int GROUP_BYTES = 1536;
 
     final Opened opened;
-    final ClassicGroup state;
     final CommitQueue commits;
     final MemberWrites writes;
+    final TargetUpdater targets;
+    private final ClassicGroup.Limits limits;
     private final GroupMemory.Account memory;
     private final CoordinatorThread thread;
     private final CoordinatorThread.Timer nextTick;
     private final Rebalances rebalances;
-    private final Map<Long, CompletableFuture<Action.Joined>> joins = new HashMap<>();
-    private final Map<Long, CompletableFuture<Action.Synced>> syncs = new HashMap<>();
+    private final Map<Long, CompletableFuture<Action.Response>> unanswered = new HashMap<>();
 
     /** The logins with which members were heard here, by member id; without those of clients without a user. */
     private final Map<String, ConnectionLogin> logins = new HashMap<>();
 
+    private KafkaGroup state;
     private long requests;
 
     private boolean isClosed;
@@ -67,13 +78,19 @@ final class RunningGroup {
             CommitQueue commits,
             GroupMemory.Account memory,
             CoordinatorThread thread,
+            TargetUpdater.Services assignors,
             Rebalances rebalances) {
+        this.limits = limits;
         this.rebalances = rebalances;
         this.opened = opened;
         this.commits = commits;
         this.thread = thread;
         this.nextTick = thread.timer(this::tick);
-        this.state = new ClassicGroup(MembersCodec.decode(opened.members()), limits, thread.nanos());
+        StoredGroup stored = MembersCodec.decode(opened.members());
+        this.state = stored instanceof ConsumerSnapshot consumers
+                ? new ConsumerGroup(consumers, limits.maxMembers(), thread.nanos())
+                : new ClassicGroup((Snapshot) stored, limits, thread.nanos());
+        this.targets = new TargetUpdater(this, assignors, thread);
         this.writes = new MemberWrites(opened, thread);
         this.memory = memory;
         this.stableSince = thread.nanos();
@@ -85,6 +102,14 @@ final class RunningGroup {
         return GROUP_BYTES + 2L * name.length();
     }
 
+    KafkaGroup state() {
+        return state;
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
     /** Whether this broker still coordinates the group, and the group was not deleted. */
     boolean isValid() {
         return !isClosed && opened.term().isCurrent() && opened.isCurrent();
@@ -92,12 +117,7 @@ final class RunningGroup {
 
     /** Whether nothing is left to coordinate, and the stored state says so too. */
     boolean isIdle() {
-        return state.isIdle()
-                && joins.isEmpty()
-                && syncs.isEmpty()
-                && commits.isEmpty()
-                && writes.isEmpty()
-                && !writes.isOutdated();
+        return state.isIdle() && unanswered.isEmpty() && commits.isEmpty() && writes.isEmpty() && !writes.isOutdated();
     }
 
     /** Stores again that the group is empty, if that has failed. Otherwise its last members would return. */
@@ -114,9 +134,8 @@ final class RunningGroup {
 
     /** Returns a supplier of the current members, which any thread may call. It parses their assignments. */
     Supplier<ClassicLink.@Nullable Members> members() {
-        Snapshot snapshot = state.snapshot();
-        boolean isRebalancing =
-                state.state() == ClassicGroup.State.PREPARING || state.state() == ClassicGroup.State.COMPLETING;
+        StoredGroup snapshot = state.snapshot();
+        boolean isRebalancing = state.state().isRebalancing();
         boolean isIdle = state.isIdle();
         long stableNanos = thread.nanos() - stableSince;
         Map<String, Long> heard = state.heard(thread.nanos());
@@ -124,28 +143,84 @@ final class RunningGroup {
                 snapshot.generation(), MembersCodec.message(snapshot), isRebalancing, isIdle, stableNanos, heard);
     }
 
-    /** See {@link ClassicGroup#reset}. */
+    /** See {@link KafkaGroup#reset}. */
     void reset(long epoch) {
         perform(state.reset((int) Math.min(Integer.MAX_VALUE - 1, epoch), thread.nanos()));
     }
 
+    /** Makes an empty consumer group a classic one, if that accepts the join. */
+    void prepare(Join join) {
+        if (state instanceof ConsumerGroup consumers && consumers.isIdle()) {
+            ClassicGroup classic = new ClassicGroup(consumers.asClassic(), limits, thread.nanos());
+            if (classic.joinError(join) == KafkaError.NONE) {
+                state = classic;
+            }
+        }
+    }
+
+    /**
+     * Processes a heartbeat of the consumer protocol. A join that is accepted converts a classic group.
+     *
+     * @param admit receives the growth of the group in bytes, and throws if it is too large
+     */
+    CompletableFuture<Action.Reconciled> heartbeat(ConsumerHeartbeat beat, ConnectionLogin login, LongConsumer admit) {
+        if (state instanceof ConsumerGroup group) {
+            return heartbeat(group, beat, login, admit);
+        }
+        if (beat.epoch() != ConsumerHeartbeat.JOIN) {
+            return refused(KafkaError.UNKNOWN_MEMBER_ID);
+        }
+        if (state.state().isRebalancing() || !writes.isEmpty()) {
+            return refused(KafkaError.COORDINATOR_LOAD_IN_PROGRESS);
+        }
+        TopicLookup topics = state.state() == KafkaGroup.State.EMPTY ? topic -> List.of() : targets.topics();
+        ConsumerSnapshot converted = Migration.convert((ClassicGroup) state, topics);
+        if (converted == null) {
+            return refused(KafkaError.GROUP_ID_NOT_FOUND);
+        }
+        ConsumerGroup group = new ConsumerGroup(converted, limits.maxMembers(), thread.nanos());
+        short error = group.error(beat);
+        return error == KafkaError.NONE ? heartbeat(group, beat, login, admit) : refused(error);
+    }
+
+    private CompletableFuture<Action.Reconciled> heartbeat(
+            ConsumerGroup group, ConsumerHeartbeat beat, ConnectionLogin login, LongConsumer admit) {
+        boolean isAccepted = group.error(beat) == KafkaError.NONE;
+        if (isAccepted) {
+            admit.accept(group.heapBytes() - state.heapBytes() + group.growth(beat));
+        }
+        state = group;
+        return request(Action.Reconciled.class, number -> {
+            List<Action> actions = group.heartbeat(number, beat, thread.nanos());
+            ConsumerMember member = group.member(beat.id());
+            if (isAccepted && member != null) {
+                heard(member.id(), login);
+                targets.identify(member, login.caller());
+            }
+            return actions;
+        });
+    }
+
+    static CompletableFuture<Action.Reconciled> refused(short error) {
+        return CompletableFuture.completedFuture(Action.Reconciled.failed(0, error));
+    }
+
     /** @param event receives the number of the request */
     CompletableFuture<Action.Joined> join(Function<Long, List<Action>> event) {
-        return request(joins, event);
+        return request(Action.Joined.class, event);
     }
 
     /** @param event receives the number of the request */
     CompletableFuture<Action.Synced> sync(Function<Long, List<Action>> event) {
-        return request(syncs, event);
+        return request(Action.Synced.class, event);
     }
 
-    private <T> CompletableFuture<T> request(
-            Map<Long, CompletableFuture<T>> unanswered, Function<Long, List<Action>> event) {
+    private <T> CompletableFuture<T> request(Class<T> type, Function<Long, List<Action>> event) {
         long request = ++requests;
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<Action.Response> answer = new CompletableFuture<>();
         unanswered.put(request, answer);
         perform(event.apply(request));
-        return answer;
+        return answer.thenApply(type::cast);
     }
 
     /** Notes the login of a member, which ends the membership with it. */
@@ -194,20 +269,17 @@ final class RunningGroup {
     }
 
     void tick() {
-        perform(state.tick(thread.nanos()));
+        if (!isClosed) {
+            perform(state.tick(thread.nanos()));
+        }
     }
 
-    private void perform(List<Action> actions) {
+    void perform(List<Action> actions) {
         for (Action action : actions) {
-            if (action instanceof Action.Joined joined) {
-                CompletableFuture<Action.Joined> answer = joins.remove(joined.request());
+            if (action instanceof Action.Response response) {
+                CompletableFuture<Action.Response> answer = unanswered.remove(response.request());
                 if (answer != null) {
-                    answer.complete(joined);
-                }
-            } else if (action instanceof Action.Synced synced) {
-                CompletableFuture<Action.Synced> answer = syncs.remove(synced.request());
-                if (answer != null) {
-                    answer.complete(synced);
+                    answer.complete(response);
                 }
             } else if (action instanceof Action.Store store) {
                 long number = store.number();
@@ -215,6 +287,7 @@ final class RunningGroup {
             }
         }
         memory.settle(isClosed ? 0 : heapBytes(opened.name().name()) + state.heapBytes());
+        targets.update();
         measure();
         schedule();
     }
@@ -222,13 +295,14 @@ final class RunningGroup {
     /** Notes when a rebalance begins and ends. */
     private void measure() {
         Long since = rebalancingSince;
-        if (state.state() == ClassicGroup.State.PREPARING && since == null) {
+        KafkaGroup.State phase = state.state();
+        if (phase != KafkaGroup.State.COMPLETING && phase.isRebalancing() && since == null) {
             rebalancingSince = thread.nanos();
-        } else if (state.state() == ClassicGroup.State.STABLE && since != null) {
+        } else if (phase == KafkaGroup.State.STABLE && since != null) {
             rebalances.completed(thread.nanos() - since);
             stableSince = thread.nanos();
             rebalancingSince = null;
-        } else if (state.state() == ClassicGroup.State.EMPTY) {
+        } else if (phase == KafkaGroup.State.EMPTY) {
             rebalancingSince = null;
         }
     }
@@ -253,10 +327,8 @@ final class RunningGroup {
         isClosed = true;
         memory.settle(0);
         schedule();
-        joins.values().forEach(one -> one.completeExceptionally(moved(opened.name())));
-        syncs.values().forEach(one -> one.completeExceptionally(moved(opened.name())));
-        joins.clear();
-        syncs.clear();
+        unanswered.values().forEach(one -> one.completeExceptionally(moved(opened.name())));
+        unanswered.clear();
     }
 
     static FaultException moved(QualifiedName group) {

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the classic groups whose home shards this broker leads, and resumes those with members when it begins to lead.
+ * Finds the Kafka groups whose home shards this broker leads, and resumes those with members when it begins to lead.
  * Owned by the coordinator's thread, on which all callbacks run.
  */
 final class RunningGroups implements Coordinator {
@@ -40,6 +40,7 @@ final class RunningGroups implements Coordinator {
     private final CoordinatorRuntime runtime;
     private final CoordinatorThread.Timer nextCheck;
     private final Executor blocking;
+    private final TargetUpdater.Services assignors;
     private final ClassicGroup.Limits limits;
     private final Rebalances rebalances;
     private final Map<QualifiedName, RunningGroup> running = new HashMap<>();
@@ -53,17 +54,19 @@ final class RunningGroups implements Coordinator {
     /** When the next warning about old formats may be logged. */
     private long warnAfter = Long.MIN_VALUE;
 
-    /** @param blocking runs calls to shards */
+    /** Parameters: as for {@link KafkaGroupCoordinator}. */
     RunningGroups(
             ClassicGroups groups,
             CoordinatorThread thread,
             LocalShards shards,
             Executor blocking,
+            Executor assignors,
             ClassicGroup.Limits limits,
             Rebalances rebalances) {
         this.groups = groups;
         this.thread = thread;
         this.blocking = blocking;
+        this.assignors = new TargetUpdater.Services(groups.partitions(), groups.memory(), assignors);
         this.limits = limits;
         this.rebalances = rebalances;
         this.nextCheck = thread.timer(this::check);
@@ -110,12 +113,13 @@ final class RunningGroups implements Coordinator {
             nextCheck.schedule(CHECK_NANOS);
         }
         for (RunningGroup one : List.copyOf(running.values())) {
-            if (!one.opened.term().isCurrent() || one.isIdle()) {
+            if (!one.opened.term().isCurrent() || one.isIdle() || (one.writes.isRefused() && !one.isValid())) {
                 end(one);
             } else {
                 one.removeRevoked();
                 one.removeSilent();
                 one.repairStored();
+                one.targets.update();
             }
         }
     }
@@ -223,7 +227,7 @@ final class RunningGroups implements Coordinator {
                 (shard, generation, positions) ->
                         groups.store(opened, shard, generation, positions, thread.deadline(OPEN_NANOS)));
         RunningGroup group =
-                new RunningGroup(opened, limits, commits, groups.memory().open(), thread, rebalances);
+                new RunningGroup(opened, limits, commits, groups.memory().open(), thread, assignors, rebalances);
         running.put(opened.name(), group);
         nextCheck.schedule(CHECK_NANOS);
         return group;

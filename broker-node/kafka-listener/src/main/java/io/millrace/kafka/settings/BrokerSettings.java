@@ -8,6 +8,7 @@ import static io.millrace.kafka.settings.SettingType.STRING;
 import com.google.common.net.HostAndPort;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.kafka.group.state.ConsumerGroup;
 import io.millrace.kafka.settings.Shown.Source;
 import io.millrace.kafka.settings.Shown.Synonym;
 import java.util.List;
@@ -49,6 +50,8 @@ public final class BrokerSettings {
                 "group.initial.rebalance.delay.ms",
                 INT,
                 config.kafka().groups().initialDelay().toMillis());
+        settings.add("group.consumer.heartbeat.interval.ms", INT, ConsumerGroup.HEARTBEAT_MILLIS);
+        settings.add("group.consumer.session.timeout.ms", INT, ConsumerGroup.SESSION_MILLIS);
         settings.add("group.max.size", INT, config.kafka().groups().maxMembers());
         settings.add("listeners", STRING, protocol + "://:" + listener.port());
         settings.add("node.id", INT, self.id());

@@ -45,5 +45,8 @@ class ApisTest {
         assertThat(later)
                 .extracting(key -> ApiKeys.forId(key).name)
                 .contains("AlterConfigs", "IncrementalAlterConfigs", "CreatePartitions", "JoinGroup", "OffsetCommit");
+        List<Short> third = List.of(ApiKeys.CONSUMER_GROUP_HEARTBEAT.id, ApiKeys.CONSUMER_GROUP_DESCRIBE.id);
+        assertThat(later).doesNotContainAnyElementsOf(third);
+        assertThat(apis.served(Formats.THIRD).keySet()).containsAll(third);
     }
 }

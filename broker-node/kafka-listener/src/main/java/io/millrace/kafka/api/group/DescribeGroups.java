@@ -15,7 +15,8 @@ import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.message.AuthorizedOperations;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
-import io.millrace.kafka.group.state.ClassicGroup;
+import io.millrace.kafka.group.state.ConsumerProtocol;
+import io.millrace.kafka.group.state.KafkaGroup;
 import io.millrace.kafka.group.state.Snapshot;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +29,7 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
 import org.jspecify.annotations.Nullable;
 
-/** Describes groups with their members, those of the native protocol too. */
+/** Describes classic and native groups with their members. */
 record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<DescribeGroupsRequestData> {
     private static final int FIRST_WITH_NOT_FOUND = 6;
 
@@ -60,8 +61,8 @@ record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements A
                 : group;
     }
 
-    /** Returns a classic group; null: there is none. Names of other groups do not occupy the coordinator's thread. */
-    private KafkaGroupCoordinator.@Nullable View view(Call call, String name, long deadline) {
+    /** Returns a Kafka group; null: there is none. Names of other groups do not occupy the coordinator's thread. */
+    KafkaGroupCoordinator.@Nullable View view(Call call, String name, long deadline) {
         ClassicGroups classic = core.core().groups().classic();
         classic.check(call.caller(), Operation.DESCRIBE, name);
         return classic.exists(call.caller().qualify(name))
@@ -71,8 +72,10 @@ record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements A
 
     /** During a rebalance the protocol, the subscriptions and the assignments are about to change, and are omitted. */
     private static DescribedGroup classic(Call call, String name, KafkaGroupCoordinator.View view) {
-        Snapshot snapshot = view.snapshot();
-        boolean isStable = view.state() == ClassicGroup.State.STABLE;
+        if (!(view.snapshot() instanceof Snapshot snapshot)) {
+            return notFound(call, name, "uses the consumer protocol");
+        }
+        boolean isStable = view.state() == KafkaGroup.State.STABLE;
         List<DescribedGroupMember> members = new ArrayList<>();
         for (Snapshot.Member one : snapshot.members()) {
             DescribedGroupMember member = new DescribedGroupMember()
@@ -103,15 +106,19 @@ record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements A
             if (!GroupFaults.isUnknown(e.fault(), name)) {
                 throw e;
             }
-            return call.version() < FIRST_WITH_NOT_FOUND
-                    ? result.setGroupState("Dead")
-                    : result.setGroupState("Dead")
-                            .setErrorCode(KafkaError.GROUP_ID_NOT_FOUND)
-                            .setErrorMessage("Group " + GroupFaults.printable(name) + " not found.");
+            return notFound(call, name, "not found");
         }
         return result.setGroupState(state(group.summary().state()))
                 .setProtocolType(group.summary().protocolType())
                 .setMembers(members(call, name, group.view()));
+    }
+
+    private static DescribedGroup notFound(Call call, String name, String reason) {
+        DescribedGroup dead = new DescribedGroup().setGroupId(name).setGroupState("Dead");
+        return call.version() < FIRST_WITH_NOT_FOUND
+                ? dead
+                : dead.setErrorCode(KafkaError.GROUP_ID_NOT_FOUND)
+                        .setErrorMessage("Group " + GroupFaults.printable(name) + " " + reason + ".");
     }
 
     private static List<DescribedGroupMember> members(Call call, String group, @Nullable GroupView view) {
@@ -141,15 +148,17 @@ record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements A
     }
 
     /** Returns the address of a member, for those who manage the group. */
-    private static String host(Call call, String group, String host) {
+    static String host(Call call, String group, String host) {
         return call.caller().may(Operation.ALTER, Resource.group(group)) ? "/" + host : "";
     }
 
-    static String state(ClassicGroup.State state) {
+    static String state(KafkaGroup.State state) {
         return switch (state) {
             case EMPTY -> "Empty";
             case PREPARING -> "PreparingRebalance";
             case COMPLETING -> "CompletingRebalance";
+            case ASSIGNING -> "Assigning";
+            case RECONCILING -> "Reconciling";
             case STABLE -> "Stable";
         };
     }

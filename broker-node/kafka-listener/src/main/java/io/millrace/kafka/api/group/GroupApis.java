@@ -4,6 +4,8 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
 import java.util.List;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -22,7 +24,7 @@ public final class GroupApis {
     public static List<Api> all(KafkaCore core, KafkaGroupCoordinator groups) {
         return List.of(
                 Api.of(8, 2, 9, 8, OffsetCommitRequestData::new, new OffsetCommit(core, groups)),
-                Api.of(9, 1, 9, 6, OffsetFetchRequestData::new, new OffsetFetch(core)),
+                Api.of(9, 1, 9, 6, OffsetFetchRequestData::new, new OffsetFetch(core, groups)),
                 Api.of(11, 0, 9, 6, JoinGroupRequestData::new, new JoinGroup(core, groups)),
                 Api.of(12, 0, 4, 4, HeartbeatRequestData::new, new Heartbeat(groups)),
                 Api.of(13, 0, 5, 4, LeaveGroupRequestData::new, new LeaveGroup(groups)),
@@ -30,6 +32,8 @@ public final class GroupApis {
                 Api.of(15, 0, 6, 5, DescribeGroupsRequestData::new, new DescribeGroups(core, groups)),
                 Api.of(16, 0, 5, 3, ListGroupsRequestData::new, new ListGroups(core, groups)),
                 Api.of(42, 0, 3, 2, DeleteGroupsRequestData::new, new DeleteGroups(core)),
-                Api.of(47, 0, 0, 1, OffsetDeleteRequestData::new, new OffsetDelete(core, groups)));
+                Api.of(47, 0, 0, 1, OffsetDeleteRequestData::new, new OffsetDelete(core, groups)),
+                Api.of(68, 0, 1, 0, ConsumerGroupHeartbeatRequestData::new, new ConsumerGroupHeartbeat(core, groups)),
+                Api.of(69, 0, 1, 0, ConsumerGroupDescribeRequestData::new, new ConsumerGroupDescribe(core, groups)));
     }
 }

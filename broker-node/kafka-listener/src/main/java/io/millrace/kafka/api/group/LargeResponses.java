@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Builds the responses of JoinGroup and SyncGroup once they have memory. Many connections can ask for the same megabytes
+ * Builds the responses with members or assignments once they have memory. Many connections can ask for the same megabytes
  * of a group, and each response has its own copy.
  */
 final class LargeResponses {

@@ -5,7 +5,7 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
-import io.millrace.kafka.group.state.ClassicGroup;
+import io.millrace.kafka.group.state.KafkaGroup;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,6 +20,7 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 /** Lists the groups that this broker coordinates, those of the native protocol too. */
 record ListGroups(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<ListGroupsRequestData> {
     private static final String CLASSIC = "classic";
+    private static final String CONSUMER = "consumer";
 
     @Override
     public CompletableFuture<ListGroupsResponseData> answer(ListGroupsRequestData request, Call call) {
@@ -29,25 +30,23 @@ record ListGroups(KafkaCore core, KafkaGroupCoordinator groups) implements Api.H
     }
 
     private ListGroupsResponseData list(
-            ListGroupsRequestData request, Call call, Map<String, ClassicGroup.State> states) {
-        if (!filter(request.typesFilter()).test(CLASSIC)) {
-            return new ListGroupsResponseData();
-        }
+            ListGroupsRequestData request, Call call, Map<String, KafkaGroup.State> states) {
+        Predicate<String> hasType = filter(request.typesFilter());
         Predicate<String> isWanted = filter(request.statesFilter());
         return new ListGroupsResponseData()
                 .setGroups(core.core().groups().look().ledHere(call.caller(), core.deadline(0)).stream()
                         .map(group -> listed(group, states))
-                        .filter(group -> isWanted.test(group.groupState()))
+                        .filter(group -> hasType.test(group.groupType()) && isWanted.test(group.groupState()))
                         .toList());
     }
 
-    private static ListedGroup listed(GroupSummary group, Map<String, ClassicGroup.State> states) {
-        ClassicGroup.State state = group.isClassic() ? states.get(group.name()) : null;
+    private static ListedGroup listed(GroupSummary group, Map<String, KafkaGroup.State> states) {
+        KafkaGroup.State state = group.isClassic() ? states.get(group.name()) : null;
         return new ListedGroup()
                 .setGroupId(group.name())
                 .setProtocolType(group.protocolType())
                 .setGroupState(state == null ? DescribeGroups.state(group.state()) : DescribeGroups.state(state))
-                .setGroupType(CLASSIC);
+                .setGroupType(group.usesConsumerProtocol() ? CONSUMER : CLASSIC);
     }
 
     private static Predicate<String> filter(List<String> values) {

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 record OffsetCommit(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<OffsetCommitRequestData> {
     private static final int FIRST_WITH_NOT_FOUND = 9;
+    private static final int FIRST_WITH_MEMBER_EPOCH = 9;
 
     @Override
     public CompletableFuture<OffsetCommitResponseData> answer(OffsetCommitRequestData request, Call call) {
@@ -97,6 +98,7 @@ record OffsetCommit(KafkaCore core, KafkaGroupCoordinator groups) implements Api
                         request.memberId(),
                         GroupFaults.orEmpty(request.groupInstanceId()),
                         request.generationIdOrMemberEpoch(),
+                        call.version() >= FIRST_WITH_MEMBER_EPOCH,
                         byShard)
                 .exceptionally(failure -> GroupFaults.code(failure, "") == ErrorCode.GROUP_HAS_MEMBERS
                         ? KafkaError.UNKNOWN_MEMBER_ID

@@ -52,7 +52,7 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
             Set<Integer> numbers = wanted.computeIfAbsent(topic.name(), name -> new LinkedHashSet<>());
             topic.partitions().forEach(one -> numbers.add(one.partitionIndex()));
         });
-        Set<String> subscribed = ConsumerProtocol.subscribed(view.snapshot(), wanted.keySet());
+        Set<String> subscribed = view.snapshot().subscribed(wanted.keySet());
         if (subscribed == null) {
             throw Faults.failed(
                     ErrorCode.GROUP_HAS_MEMBERS,

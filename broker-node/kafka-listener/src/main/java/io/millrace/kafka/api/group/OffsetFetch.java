@@ -5,12 +5,14 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
+import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * Returns the committed positions of groups. An offset of -1 makes the client begin at its reset policy, so it is
  * returned only where no position was committed. If a shard cannot be read, the whole group has an error.
  */
-record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData> {
+record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<OffsetFetchRequestData> {
     private static final int FIRST_WITH_ERROR = 2;
     private static final int FIRST_WITH_MANY_GROUPS = 8;
     private static final int PARTITION_BYTES = 64;
@@ -69,7 +71,7 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
             // Clients ask again for the groups that do not fit.
             Found found =
                     bytes < core.maxResponseBytes() && deadline - core.nanos().getAsLong() > 0
-                            ? find(call, wanted.groupId(), topics, deadline)
+                            ? findAsMember(call, wanted, topics, deadline)
                             : new Found(KafkaError.COORDINATOR_LOAD_IN_PROGRESS, Map.of());
             bytes += found.heapBytes();
             OffsetFetchResponseGroup group =
@@ -136,6 +138,25 @@ record OffsetFetch(KafkaCore core) implements Api.Handler<OffsetFetchRequestData
         Map<String, List<Integer>> distinct = new TreeMap<>();
         merged.forEach((key, some) -> distinct.put(key, List.copyOf(some)));
         return distinct;
+    }
+
+    /** As {@link #find}, after checking the member if the request names one. */
+    private Found findAsMember(
+            Call call, OffsetFetchRequestGroup request, @Nullable Map<String, List<Integer>> wanted, long deadline) {
+        String group = request.groupId();
+        String member = GroupFaults.orEmpty(request.memberId());
+        try {
+            short error = member.isEmpty() || request.memberEpoch() < 0
+                    ? KafkaError.NONE
+                    : Waiting.await(
+                            groups.fetchError(call.caller(), group, member, request.memberEpoch()),
+                            GroupName.resource(group),
+                            deadline,
+                            core.nanos());
+            return error == KafkaError.NONE ? find(call, group, wanted, deadline) : new Found(error, Map.of());
+        } catch (FaultException e) {
+            return new Found(GroupFaults.code(e), Map.of());
+        }
     }
 
     /** @param wanted numbers of partitions by topic; null: all with a committed position */

@@ -5,8 +5,8 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureK
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 
 /**
- * The features that ApiVersions announces. Tools derive the broker's release from the metadata version. The features of
- * transactions and of the new group protocols are absent, which tells clients that they are off.
+ * The features that ApiVersions announces. Tools derive the broker's release from the metadata version. The feature of
+ * transactions is absent, so clients treat it as off. They detect the consumer protocol by its APIs.
  */
 public final class Features {
     private static final String METADATA_VERSION = "metadata.version";

@@ -2,9 +2,18 @@ package io.millrace.kafka.group.state;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** What the owner of a {@link ClassicGroup} has to do after an event. */
+/** What the owner of a {@link KafkaGroup} has to do after an event. */
 public sealed interface Action {
+
+    /** Completes a request. */
+    sealed interface Response extends Action {
+        long request();
+
+        Response withError(short code);
+    }
 
     /**
      * Completes a join.
@@ -22,7 +31,7 @@ public sealed interface Action {
             String memberId,
             List<Snapshot.Member> members,
             boolean skipAssignment)
-            implements Action {
+            implements Response {
         public Joined {
             members = List.copyOf(members);
         }
@@ -30,16 +39,47 @@ public sealed interface Action {
         public static Joined failed(long request, short error, String memberId) {
             return new Joined(request, error, -1, "", "", "", memberId, List.of(), false);
         }
+
+        @Override
+        public Joined withError(short code) {
+            return failed(request, code, memberId);
+        }
     }
 
     /** Completes a sync. */
     record Synced(long request, short error, String protocolType, String protocol, ByteString assignment)
-            implements Action {
+            implements Response {
         static Synced failed(long request, short error) {
             return new Synced(request, error, "", "", ByteString.EMPTY);
         }
+
+        @Override
+        public Synced withError(short code) {
+            return failed(request, code);
+        }
     }
 
-    /** Replicates the state of the group. The result is passed to {@link ClassicGroup#stored}. */
-    record Store(long number, Snapshot snapshot) implements Action {}
+    /**
+     * Completes a heartbeat of the consumer protocol.
+     *
+     * @param assignment null: unchanged
+     */
+    record Reconciled(
+            long request,
+            short error,
+            int epoch,
+            int intervalMillis,
+            @Nullable Set<NamedPartition> assignment) implements Response {
+        public static Reconciled failed(long request, short error) {
+            return new Reconciled(request, error, 0, 0, null);
+        }
+
+        @Override
+        public Reconciled withError(short code) {
+            return failed(request, code);
+        }
+    }
+
+    /** Replicates the state of the group. The result is passed to {@link KafkaGroup#stored}. */
+    record Store(long number, StoredGroup snapshot) implements Action {}
 }

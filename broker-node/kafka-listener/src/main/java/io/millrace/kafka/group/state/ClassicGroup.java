@@ -11,7 +11,9 @@ import static io.millrace.kafka.fault.KafkaError.UNKNOWN_MEMBER_ID;
 
 import com.google.protobuf.ByteString;
 import io.millrace.kafka.group.state.Roster.Seat;
+import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each method is an event and returns what has to be done. Not thread safe.
  */
-public final class ClassicGroup {
+public final class ClassicGroup implements KafkaGroup {
     /** The heap for the id of a client that has not joined yet. */
     private static final int PROMISE_BYTES = 512;
 
@@ -66,14 +68,6 @@ public final class ClassicGroup {
     /** The number of the store that contains the assignment; 0: none is in progress. */
     private long assigning;
 
-    /** The phase of a group. */
-    public enum State {
-        EMPTY,
-        PREPARING,
-        COMPLETING,
-        STABLE
-    }
-
     /** @param initialDelayNanos how long an empty group waits for more members before its first rebalance */
     public record Limits(int maxMembers, long initialDelayNanos) {}
 
@@ -88,36 +82,45 @@ public final class ClassicGroup {
         this.state = members.isEmpty() ? State.EMPTY : State.STABLE;
     }
 
+    @Override
     public State state() {
         return state;
     }
 
+    @Override
     public int generation() {
         return generation;
     }
 
+    int floor() {
+        return floor;
+    }
+
+    @Override
     public Snapshot snapshot() {
         return new Snapshot(generation, protocolType, protocol, leader, members.facts());
     }
 
     /** Returns the nanoseconds since each member was heard, by its id. A member whose request is open is heard now. */
+    @Override
     public Map<String, Long> heard(long now) {
         Map<String, Long> ago = new HashMap<>();
         members.all().forEach(one -> ago.put(one.facts.id(), one.isWaiting() ? 0 : now - one.heardAt()));
         return ago;
     }
 
-    /** Whether the group has no members and expects none. */
+    @Override
     public boolean isIdle() {
         return members.isEmpty() && promised.isEmpty() && state == State.EMPTY;
     }
 
     /** Returns an estimate of the heap that the members occupy, and the ids of those that are expected. */
+    @Override
     public long heapBytes() {
         return members.heapBytes() + (long) promised.size() * PROMISE_BYTES + 2L * protocolType.length();
     }
 
-    /** Returns by how many bytes a join would increase {@link #heapBytes}. */
+    @Override
     public long growth(Join join) {
         if (joinError(join) != NONE) {
             return 0;
@@ -134,12 +137,12 @@ public final class ClassicGroup {
                 + (members.isEmpty() ? 2L * join.protocolType().length() : 0);
     }
 
-    /** Returns by how many bytes the assignments in a sync of a member would increase {@link #heapBytes}. */
+    @Override
     public long growth(String id, Map<String, ByteString> assignments) {
         return state == State.COMPLETING && id.equals(leader) ? members.growth(assignments) : 0;
     }
 
-    /** Returns when {@link #tick} has to be called. */
+    @Override
     public long wakeAt() {
         long next = deadline;
         for (Seat one : members.all()) {
@@ -157,6 +160,7 @@ public final class ClassicGroup {
         return result;
     }
 
+    @Override
     public List<Action> join(Join join, long now) {
         Snapshot.Member facts = join.member();
         short error = joinError(join);
@@ -405,12 +409,7 @@ public final class ClassicGroup {
                 false);
     }
 
-    /**
-     * Requests the assignment of a member.
-     *
-     * @param type the protocol type that the client expects; empty: not given, as for {@code name}
-     * @param assignments of all members, from the leader; else empty
-     */
+    @Override
     public List<Action> sync(
             long request,
             String id,
@@ -450,11 +449,7 @@ public final class ClassicGroup {
         return new Action.Synced(request, NONE, protocolType, protocol, seat.facts.assignment());
     }
 
-    /**
-     * Receives the result of {@link Action.Store}.
-     *
-     * @param error why the state was not stored; 0: it was
-     */
+    @Override
     public List<Action> stored(long number, short error, long now) {
         Action.Joined replaced = replacing.remove(number);
         if (replaced != null) {
@@ -481,7 +476,7 @@ public final class ClassicGroup {
         return done();
     }
 
-    /** Notes a heartbeat, and returns its error. */
+    @Override
     public short heartbeat(String id, String instance, int ofGeneration, long now) {
         short error = currentError(id, instance, ofGeneration);
         Seat seat = members.get(id);
@@ -496,13 +491,9 @@ public final class ClassicGroup {
         return error != NONE ? error : ofGeneration != generation ? ILLEGAL_GENERATION : NONE;
     }
 
-    /**
-     * Checks a commit of positions, and returns its error. While members join, they commit what they are about to give
-     * up.
-     *
-     * @param ofGeneration negative: the client is no member, and may commit only while the group has none
-     */
-    public short commit(String id, String instance, int ofGeneration, long now) {
+    /** While members join, they commit the partitions that they are about to release. */
+    @Override
+    public short commit(String id, String instance, int ofGeneration, Collection<PartitionId> partitions, long now) {
         if (ofGeneration < 0 && members.isEmpty()) {
             return NONE;
         }
@@ -514,7 +505,7 @@ public final class ClassicGroup {
         return error != NONE ? error : state == State.COMPLETING ? REBALANCE_IN_PROGRESS : NONE;
     }
 
-    /** Removes a member; returns its error. The actions are those of the next {@link #tick}, which must follow. */
+    @Override
     public short leave(String id, String instance, long now) {
         if (promised.remove(id) != null) {
             return NONE;
@@ -539,6 +530,7 @@ public final class ClassicGroup {
     }
 
     /** Uses only generations above this owner epoch from now on, because a partition was taken under it. */
+    @Override
     public void raise(int epoch) {
         floor = Math.max(floor, epoch);
         if (state == State.EMPTY) {
@@ -550,6 +542,7 @@ public final class ClassicGroup {
      * Ends the generation at once, because an operator has reset positions under an owner epoch. An ordinary rebalance
      * would let the members commit, or keep reading, at their own offsets.
      */
+    @Override
     public List<Action> reset(int epoch, long now) {
         raise(epoch);
         if (!members.isEmpty()) {
@@ -566,6 +559,7 @@ public final class ClassicGroup {
     }
 
     /** Removes the members that have been silent for some time, whatever their sessions, and all unused ids. */
+    @Override
     public List<Action> removeSilent(long silentNanos, long now) {
         promised.clear();
         for (Seat one : members.all()) {
@@ -577,6 +571,7 @@ public final class ClassicGroup {
     }
 
     /** Removes members whose sessions have expired, and continues a rebalance whose time is over. */
+    @Override
     public List<Action> tick(long now) {
         promised.values().removeIf(until -> until <= now);
         for (Seat one : members.all()) {

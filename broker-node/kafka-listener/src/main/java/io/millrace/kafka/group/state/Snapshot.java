@@ -1,17 +1,21 @@
 package io.millrace.kafka.group.state;
 
 import com.google.protobuf.ByteString;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state of a group. The next coordinator resumes from it, and no member has to join again.
+ * The replicated state of a classic group. The next coordinator resumes from it, and no member has to join again.
  *
  * @param protocolType such as {@code consumer}; empty: the group never had members
  * @param protocol name of the chosen protocol; empty: the group has no members
  * @param leader id of the member that assigns the partitions; empty: the group has no members
  */
-public record Snapshot(int generation, String protocolType, String protocol, String leader, List<Member> members) {
+public record Snapshot(int generation, String protocolType, String protocol, String leader, List<Member> members)
+        implements StoredGroup {
     /** Maximum size of the stored form. */
     public static final int MAX_BYTES = 8 << 20;
 
@@ -22,6 +26,16 @@ public record Snapshot(int generation, String protocolType, String protocol, Str
     /** Returns the state of a group without members. */
     public static Snapshot empty(int generation) {
         return new Snapshot(generation, "", "", "", List.of());
+    }
+
+    @Override
+    public @Nullable Set<String> subscribed(Set<String> topics) {
+        if (!members.isEmpty() && !protocolType.equals(ConsumerProtocol.TYPE)) {
+            return null;
+        }
+        Set<String> subscribed = new HashSet<>();
+        members.forEach(one -> subscribed.addAll(ConsumerProtocol.subscribed(one.metadata(protocol), topics)));
+        return subscribed;
     }
 
     /**
@@ -50,6 +64,12 @@ public record Snapshot(int generation, String protocolType, String protocol, Str
 
         Member withAssignment(ByteString bytes) {
             return new Member(id, instance, clientId, host, sessionMillis, rebalanceMillis, protocols, bytes);
+        }
+
+        /** Returns the member with the name of one protocol, and without opaque data. */
+        Member withOnly(String protocol) {
+            List<Protocol> only = List.of(new Protocol(protocol, ByteString.EMPTY));
+            return new Member(id, instance, clientId, host, sessionMillis, rebalanceMillis, only, ByteString.EMPTY);
         }
 
         /** Returns the metadata for a protocol; empty: the member does not support it. */

@@ -1,4 +1,4 @@
-/** The state machine of Kafka's classic groups. Pure: no clock, thread or I/O. */
+/** The state machines of Kafka's classic and consumer groups. Pure: no clock, thread or I/O. */
 @NullMarked
 package io.millrace.kafka.group.state;
 

@@ -188,7 +188,7 @@ class GroupHistoriesTest {
             boolean fails = mayFail && random.nextInt(10) == 0;
             if (!fails) {
                 assertThat(next.snapshot().generation()).isGreaterThanOrEqualTo(stored.generation());
-                stored = next.snapshot();
+                stored = (Snapshot) next.snapshot();
             }
             perform(group.stored(next.number(), fails ? KafkaError.NOT_COORDINATOR : KafkaError.NONE, now));
         }
@@ -269,7 +269,7 @@ class GroupHistoriesTest {
             step(true);
             clients.removeIf(client -> !client.isAlive);
         }
-        assertThat(group.state()).isEqualTo(clients.isEmpty() ? ClassicGroup.State.EMPTY : ClassicGroup.State.STABLE);
+        assertThat(group.state()).isEqualTo(clients.isEmpty() ? KafkaGroup.State.EMPTY : KafkaGroup.State.STABLE);
         assertThat(group.snapshot()).isEqualTo(stored);
         assertThat(stored.members()).hasSize(clients.size());
         assertThat(group.heapBytes()).isEqualTo(new ClassicGroup(stored, LIMITS, now).heapBytes());

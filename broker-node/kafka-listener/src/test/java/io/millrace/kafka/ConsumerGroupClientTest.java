@@ -1,0 +1,150 @@
+package io.millrace.kafka;
+
+import static io.millrace.kafka.PolledConsumers.CONSUMER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.fixture.TestCluster;
+import io.millrace.testing.FreePorts;
+import io.millrace.testing.FullStage;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Kafka's Java clients with {@code group.protocol=consumer}, in a cluster. */
+@FullStage
+class ConsumerGroupClientTest {
+    private static TestCluster cluster;
+    private static Map<String, Object> config;
+    private static Admin admin;
+    private static List<Integer> ports;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        ports = FreePorts.take(3);
+        cluster = TestCluster.of(directory, 3, "kafka.group-initial-delay=0ms");
+        Stream.of(1, 2, 3)
+                .map(id -> cluster.startLater(id, listener(id)))
+                .toList()
+                .forEach(
+                        one -> cluster.adopt(one.orTimeout(60, TimeUnit.SECONDS).join()));
+        cluster.awaitReady();
+        config = Map.of(
+                "bootstrap.servers",
+                ports.stream().map(port -> "127.0.0.1:" + port).toList());
+        admin = Admin.create(config);
+    }
+
+    private static String listener(int broker) {
+        return "kafka.port=" + ports.get(broker - 1);
+    }
+
+    @AfterAll
+    static void stop() {
+        admin.close();
+        cluster.close();
+    }
+
+    private static ConsumerGroupDescription describe(String group) {
+        return Objects.requireNonNull(admin.describeConsumerGroups(List.of(group))
+                .all()
+                .toCompletionStage()
+                .toCompletableFuture()
+                .join()
+                .get(group));
+    }
+
+    @Test
+    void onlyThePartitionsThatMoveAreRevokedAndANewCoordinatorMovesNone() throws Exception {
+        try (PolledConsumers group = new PolledConsumers(config, admin, "moves", 6)) {
+            group.start(CONSUMER);
+            group.balanceAndRead();
+            group.start(CONSUMER);
+            group.balanceAndRead();
+            group.pollUntil(() -> describe("moves").groupState() == GroupState.STABLE);
+            ConsumerGroupDescription before = describe("moves");
+
+            int coordinator = before.coordinator().id();
+            cluster.stop(coordinator);
+            try {
+                group.balanceAndRead();
+                ConsumerGroupDescription after = describe("moves");
+                assertThat(after.coordinator().id()).isNotEqualTo(coordinator);
+                assertThat(after.members()).containsExactlyInAnyOrderElementsOf(before.members());
+                assertThat(group.revoked).hasSize(3);
+
+                group.stopOldest();
+                group.balanceAndRead();
+                assertThat(group.revoked).hasSize(6);
+            } finally {
+                cluster.start(coordinator, listener(coordinator));
+                cluster.awaitReady();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"RangeAssignor", "CooperativeStickyAssignor"})
+    void aClassicGroupChangesItsProtocolAndBack(String assignor) throws Exception {
+        Map<String, Object> classic = Map.of(
+                "heartbeat.interval.ms",
+                100,
+                "partition.assignment.strategy",
+                "org.apache.kafka.clients.consumer." + assignor);
+        try (PolledConsumers group = new PolledConsumers(config, admin, assignor, 4)) {
+            group.start(classic);
+            group.balanceAndRead();
+            for (Map<String, Object> next : List.of(CONSUMER, classic)) {
+                group.start(next);
+                group.pollUntil(() -> {
+                    ConsumerGroupDescription now = describe(assignor);
+                    return now.members().size() == 2 && now.groupState() == GroupState.STABLE;
+                });
+                group.balanceAndRead();
+                assertThat(describe(assignor).members())
+                        .map(one -> one.upgraded().orElseThrow())
+                        .containsExactlyInAnyOrder(true, false);
+                group.stopOldest();
+            }
+            group.balanceAndRead();
+            assertThat(describe(assignor).type()).isEqualTo(GroupType.CONSUMER);
+
+            group.stopOldest();
+            group.start(classic);
+            group.balanceAndRead();
+            assertThat(describe(assignor).type()).isEqualTo(GroupType.CLASSIC);
+        }
+    }
+
+    @Test
+    void aPatternFollowsTheTopics() throws Exception {
+        try (PolledConsumers group = new PolledConsumers(config, admin, "logs-1", 1)) {
+            KafkaConsumer<String, String> member = group.create(CONSUMER);
+            member.subscribe(new SubscriptionPattern("logs-[0-9]"));
+            group.balanceAndRead();
+
+            admin.createTopics(List.of(new NewTopic("logs-2", 1, (short) 1), new NewTopic("logs-22", 1, (short) 1)))
+                    .all()
+                    .get();
+            admin.deleteTopics(List.of("logs-1")).all().get();
+            group.pollUntil(() -> member.assignment().equals(Set.of(new TopicPartition("logs-2", 0))));
+        }
+    }
+}
