@@ -134,6 +134,20 @@ class ConsumerGroupClientTest {
     }
 
     @Test
+    void aStaticMemberChangesItsProtocolWithoutWaitingForItsSession() throws Exception {
+        Map<String, Object> classic = Map.of("group.instance.id", "pod", "session.timeout.ms", 600_000);
+        Map<String, Object> consumer = Map.of("group.instance.id", "pod", "group.protocol", "consumer");
+        try (PolledConsumers group = new PolledConsumers(config, admin, "static", 2)) {
+            for (Map<String, Object> next : List.of(classic, consumer, classic)) {
+                group.start(next);
+                group.balanceAndRead();
+                assertThat(describe("static").members()).hasSize(1);
+                group.stopOldest();
+            }
+        }
+    }
+
+    @Test
     void aPatternFollowsTheTopics() throws Exception {
         try (PolledConsumers group = new PolledConsumers(config, admin, "logs-1", 1)) {
             KafkaConsumer<String, String> member = group.create(CONSUMER);
