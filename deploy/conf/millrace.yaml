@@ -143,8 +143,12 @@ data-directory: /var/lib/millrace
 
 # How long a partition keeps the state of an idempotent producer after its last write. After that, batches
 # from the producer fail with SESSION_EXPIRED until it opens a new session, and duplicates of its earlier
-# batches are no longer detected.
+# batches are no longer detected. Unused transactional ids expire after the same time.
 #limits.producer-expiry: 7d
+
+# The longest timeout that a transactional producer may request (transaction.timeout.ms). An open transaction
+# blocks readers of committed records for up to its timeout. A lower limits.producer-expiry takes precedence.
+#limits.transaction-timeout: 1h
 
 # Timeout for slow clients that hold memory which other clients need. After the timeout, the broker closes the
 # slow connection or stream. A tenth of the timeout applies to a client that stalls in the middle of a

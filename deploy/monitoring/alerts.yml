@@ -156,3 +156,27 @@ groups:
           summary: 'Broker {{ $labels.instance }} is restarting repeatedly.'
           description: 'The broker restarted {{ $value }} times in the last hour.'
           runbook: docs/operate/runbook.md#millracerestarts
+      - alert: MillraceTransactionOpen
+        expr: 'millrace_transactions_oldest_seconds > 900'
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A transaction on {{ $labels.instance }} has been open for {{ $value | humanizeDuration }}.'
+          description: 'Readers of committed records cannot pass its first record.'
+          runbook: docs/operate/runbook.md#millracetransactionopen
+      - alert: MillraceTransactionStalled
+        expr: 'millrace_transactions_prepared_seconds > 60'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A decided transaction on {{ $labels.instance }} cannot complete.'
+          description: 'One of its partitions is unavailable.'
+          runbook: docs/operate/runbook.md#millracetransactionstalled
+      - alert: MillraceTransactionHanging
+        expr: 'increase(millrace_transactions_hanging_total[1h]) > 0'
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} aborted a hanging transaction.'
+          description: 'It was open in a partition, but not at its coordinator.'
+          runbook: docs/operate/runbook.md#millracetransactionhanging

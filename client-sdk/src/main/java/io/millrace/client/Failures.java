@@ -31,6 +31,7 @@ final class Failures {
                     STORAGE_FULL,
                     TOPIC_NOT_READY,
                     GROUP_NOT_READY,
+                    TRANSACTION_NOT_READY,
                     QUEUE_NOT_READY -> new RetriableException(fault, cause);
             case CORRUPT -> new CorruptDataException(fault, cause);
             case UNKNOWN_OUTCOME -> new IndeterminateException(fault, cause);
@@ -71,6 +72,9 @@ final class Failures {
                     UNKNOWN_QUEUE,
                     UNKNOWN_EXCHANGE,
                     UNKNOWN_CONNECTION,
+                    UNKNOWN_TRANSACTION,
+                    INVALID_TRANSACTION_STATE,
+                    TRANSACTION_LIMIT_EXCEEDED,
                     QUEUE_ALREADY_EXISTS,
                     INVALID_QUEUE_NAME,
                     LEASE_EXPIRED,

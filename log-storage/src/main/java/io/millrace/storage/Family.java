@@ -30,9 +30,9 @@ public enum Family {
     DUE("due"),
     /** Message ids: reserved. */
     IDS("ids"),
-    /** Open transactions: reserved. */
+    /** (partition, producer id) → open transaction and fence; first offsets of the open transactions. */
     OPEN("open"),
-    /** Aborted transactions: reserved. */
+    /** (partition, marker offset) → aborted transaction. */
     ABORTED("aborted");
 
     private final String columnFamily;

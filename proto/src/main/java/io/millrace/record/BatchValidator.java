@@ -6,10 +6,10 @@ import java.nio.ByteBuffer;
 /** Checks the header, the CRC and the records of batches. Stateless and thread safe. */
 public final class BatchValidator {
     /**
-     * The attributes that a producer may set: the codec. All others belong to the broker or a coordinator, or are
+     * The attributes that a producer may set: the codec and the transactional flag. All others belong to the broker or a coordinator, or are
      * undefined.
      */
-    private static final int PRODUCER_ATTRIBUTES = BatchLayout.CODEC_MASK;
+    private static final int PRODUCER_ATTRIBUTES = BatchLayout.CODEC_MASK | BatchLayout.TRANSACTIONAL;
 
     private BatchValidator() {}
 
@@ -51,8 +51,8 @@ public final class BatchValidator {
         if (header.isControl()) {
             throw invalid("Clients cannot write control batches");
         }
-        if (header.isTransactional()) {
-            throw invalid("Transactions are not supported");
+        if (header.isTransactional() && !header.isIdempotent()) {
+            throw invalid("A transactional batch must have a producer id");
         }
         if (header.isLogAppendTime()) {
             throw invalid("Clients cannot set the timestamp type LogAppendTime");

@@ -88,7 +88,7 @@ class BatchValidatorTest {
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 5), "codec");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 7), "codec");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x08), "LogAppendTime");
-        assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x10), "Transactions");
+        assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x10), "must have a producer id");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x20), "control batches");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x40), "0x40");
         assertInvalid(b -> b.putShort(BatchLayout.ATTRIBUTES, (short) 0x8000), "0x8000");

@@ -10,9 +10,9 @@ import io.millrace.replication.state.Position;
  * @param nextMillis when the next record to be read was appended, as {@link Shard#date}; -1: there is none
  */
 public record GroupStanding(PartitionStatus partition, Position position, long nextMillis) {
-    /** Returns the number of records between the position and the log end; never negative. */
+    /** Returns the number of records between the position and the last stable record; never negative. */
     public long lagRecords() {
-        return Math.max(0, partition.logEnd() - Math.max(position.offset(), partition.logStart()));
+        return Math.max(0, partition.backlogEnd() - Math.max(position.offset(), partition.logStart()));
     }
 
     /** Returns the lag in bytes, estimated from the mean record size of the partition. */

@@ -176,7 +176,7 @@ class TailReadTest {
                 DamagedExtent damaged = new DamagedExtent(id, extent.row(), offset, offset + 1, 0, "test");
                 assertThat(rig.shard.stored().refill(Map.of(damaged, extent.batches())))
                         .isOne();
-                assertThat(rig.shard.readInMemory(id, extent.row().baseOffset(), ANY, ANY))
+                assertThat(rig.shard.readInMemory(id, extent.row().baseOffset(), ANY, ANY, Isolation.STORED))
                         .as("the old location is not read any more")
                         .isNull();
             }
@@ -188,12 +188,12 @@ class TailReadTest {
                 for (int i = 0; i < 4; i++) {
                     long offset = stored(rig, id).logEnd() + 1 - random.nextInt(16);
                     int maxBytes = random.nextBoolean() ? ANY : random.nextInt(4_000);
-                    Object within = outcome(() -> indexed.read(id, offset, maxBytes, false));
-                    assertThat(outcome(() -> rig.shard.readWithin(id, offset, maxBytes)))
+                    Object within = outcome(() -> indexed.read(id, offset, maxBytes, false, Isolation.STORED));
+                    assertThat(outcome(() -> rig.shard.readWithin(id, offset, maxBytes, Isolation.STORED)))
                             .isEqualTo(within);
                     assertThat(outcome(() -> rig.shard.read(id, offset, maxBytes)))
-                            .isEqualTo(outcome(() -> indexed.read(id, offset, maxBytes, true)));
-                    ReadBatches inMemory = rig.shard.readInMemory(id, offset, maxBytes, ANY);
+                            .isEqualTo(outcome(() -> indexed.read(id, offset, maxBytes, true, Isolation.STORED)));
+                    ReadBatches inMemory = rig.shard.readInMemory(id, offset, maxBytes, ANY, Isolation.STORED);
                     if (inMemory != null) {
                         assertThat(inMemory).isEqualTo(within);
                         readsFromMemory += inMemory.batches().hasRemaining() ? 1 : 0;
@@ -261,14 +261,17 @@ class TailReadTest {
         try (ShardRig rig = new ShardRig(directory).withPartitions(P0, P1)) {
             rig.appended(P0, TestBatches.plain("begins the epoch"));
             rig.appended(P0, TestBatches.ofBytes(1_000));
-            assertThat(rig.shard.readInMemory(P0, 1, ANY, 2_000)).isNotNull();
-            assertThat(rig.shard.readInMemory(P0, 1, ANY, 1_000)).isNull();
+            assertThat(rig.shard.readInMemory(P0, 1, ANY, 2_000, Isolation.STORED))
+                    .isNotNull();
+            assertThat(rig.shard.readInMemory(P0, 1, ANY, 1_000, Isolation.STORED))
+                    .isNull();
 
             for (int i = 0; i < 6; i++) {
                 rig.appended(P1, TestBatches.ofBytes(100_000)); // more than the tail holds
             }
 
-            assertThat(rig.shard.readInMemory(P0, 1, ANY, ANY)).isNull();
+            assertThat(rig.shard.readInMemory(P0, 1, ANY, ANY, Isolation.STORED))
+                    .isNull();
             assertThat(rig.records(P0, 1, ANY)).hasSize(1);
         }
     }
@@ -284,11 +287,13 @@ class TailReadTest {
                 .withPartitions(P0)) {
             rig.appended(P0, TestBatches.plain("begins the epoch"));
             rig.appended(P0, TestBatches.plain("a"));
-            assertThat(rig.shard.readInMemory(P0, 1, ANY, ANY)).isNotNull();
+            assertThat(rig.shard.readInMemory(P0, 1, ANY, ANY, Isolation.STORED))
+                    .isNotNull();
 
             isDamaged.set(true);
 
-            assertThat(rig.shard.readInMemory(P0, 1, ANY, ANY)).isNull();
+            assertThat(rig.shard.readInMemory(P0, 1, ANY, ANY, Isolation.STORED))
+                    .isNull();
         }
     }
 

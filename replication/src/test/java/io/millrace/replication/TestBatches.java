@@ -1,6 +1,7 @@
 package io.millrace.replication;
 
 import io.millrace.record.BatchBuilder;
+import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -24,6 +25,17 @@ public final class TestBatches {
 
     public static ByteBuffer by(long producerId, int epoch, int sequence, String... values) {
         return builder(1000, values).build(Compression.NONE, producerId, (short) epoch, sequence);
+    }
+
+    /** Returns a transactional batch with one record. */
+    public static ByteBuffer transactional(long producerId, int epoch, int sequence, String key, String value) {
+        BatchBuilder builder = new BatchBuilder(256);
+        builder.append(1000, key.getBytes(StandardCharsets.UTF_8), value.getBytes(StandardCharsets.UTF_8));
+        ByteBuffer batch = builder.build(Compression.NONE, producerId, (short) epoch, sequence)
+                .slice();
+        batch.putShort(BatchHeader.CRC_COVERS_FROM, (short) 0x10);
+        BatchHeader.writeMaxTimestamp(batch, 0, 1000);
+        return batch;
     }
 
     public static ByteBuffer ofBytes(int valueBytes) {

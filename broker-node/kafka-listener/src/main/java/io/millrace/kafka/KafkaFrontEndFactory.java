@@ -17,6 +17,7 @@ import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.group.GroupApis;
 import io.millrace.kafka.api.security.SecurityApis;
+import io.millrace.kafka.api.transaction.TransactionApis;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.ClassicGroup;
 import io.millrace.kafka.metrics.ApiTimes;
@@ -202,7 +203,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
     private static Apis apis(KafkaCore core, KafkaGroupCoordinator groups) {
         return new Apis(
                 core,
-                Stream.of(GroupApis.all(core, groups), SecurityApis.all(core))
+                Stream.of(GroupApis.all(core, groups), SecurityApis.all(core), TransactionApis.all(core))
                         .flatMap(List::stream)
                         .toList());
     }

@@ -16,6 +16,7 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.call.LastTransaction;
 import io.millrace.kafka.api.call.SeenGaps;
 import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.api.group.GroupApis;
@@ -102,6 +103,7 @@ final class ClusterView implements Routes, ClusterHealth {
                 unstored,
                 new AppendOrder(),
                 new SeenGaps(),
+                new LastTransaction(),
                 ForkJoinPool.commonPool(),
                 new ArrayDeque<>());
         return response.cast(api.handler().answer(request, call).get(30, TimeUnit.SECONDS));

@@ -2,9 +2,11 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
+import io.millrace.kafka.fault.TransactionErrors;
 import java.lang.reflect.Field;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
@@ -62,6 +64,14 @@ class ErrorTableTest {
                     .contains(byName)) {
                 assertThat(KNOWN_TO_FETCH).as(code.name()).contains(byName);
             }
+        }
+    }
+
+    @Test
+    void anUnknownOutcomeOfATransactionIsRetried() {
+        for (ErrorCode code : Set.of(ErrorCode.UNKNOWN_OUTCOME, ErrorCode.DEADLINE_EXCEEDED, ErrorCode.INTERNAL)) {
+            assertThat(TransactionErrors.code(Faults.unknown(code, "", "lost"), true))
+                    .isEqualTo(KafkaError.COORDINATOR_NOT_AVAILABLE);
         }
     }
 }

@@ -45,13 +45,22 @@ final class RightsTest {
 
     /** APIs that every user may call, or that need no login. Their responses contain only what the user may see. */
     private static final Map<Integer, String> OPEN = Map.of(
-            17, "{mechanism: 'PLAIN'}",
-            18, "{}",
-            22, "{transactionTimeoutMs: 1000}",
-            16, "{}",
-            35, "{}",
-            36, "{}",
-            60, "{}");
+            17,
+            "{mechanism: 'PLAIN'}",
+            18,
+            "{}",
+            22,
+            "{transactionTimeoutMs: 1000}",
+            16,
+            "{}",
+            35,
+            "{}",
+            36,
+            "{}",
+            60,
+            "{}",
+            66,
+            "{}");
 
     /** Requests for the resource NAME. */
     private static final Map<Integer, String> BY_NAME = byName();
@@ -90,6 +99,10 @@ final class RightsTest {
         all.put(20, "{topics: [{name: 'NAME'}]}");
         all.put(21, "{topics: [{name: 'NAME', partitions: [{partitionIndex: 0, offset: -1}]}]}");
         all.put(23, "{topics: [{topic: 'NAME', partitions: [{partition: 0, currentLeaderEpoch: 99}]}]}");
+        all.put(24, "{v3AndBelowTransactionalId: 'NAME', v3AndBelowTopics: [{name: 'NAME', partitions: [0]}]}");
+        all.put(25, "{transactionalId: 'NAME', groupId: 'NAME'}");
+        all.put(26, "{transactionalId: 'NAME'}");
+        all.put(28, "{transactionalId: 'NAME', groupId: 'NAME', topics: [{name: 'NAME', partitions: [{}]}]}");
         String acl = "principal: 'User:eve', host: '*', operation: 3, permissionType: 3";
         all.put(29, "{resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1}");
         all.put(30, "{creations: [{resourceType: 2, resourceName: 'NAME', resourcePatternType: 3, " + acl + "}]}");
@@ -106,6 +119,8 @@ final class RightsTest {
         all.put(48, "{}");
         all.put(50, "{users: [{name: 'NAME'}]}");
         all.put(51, "{deletions: [{name: 'NAME', mechanism: 1}]}");
+        all.put(61, "{topics: [{name: 'NAME', partitionIndexes: [0]}]}");
+        all.put(65, "{transactionalIds: ['NAME']}");
         all.put(74, "{resourceTypes: [2]}");
         all.put(75, "{topics: [{name: 'NAME'}]}");
         all.put(68, "{groupId: 'NAME', memberId: 'm', memberEpoch: 1}");
@@ -124,6 +139,7 @@ final class RightsTest {
                     .topicId("secret")
                     .get(30, TimeUnit.SECONDS)
                     .toString();
+            admin.fenceProducers(List.of("secret")).all().get(30, TimeUnit.SECONDS);
             admin.alterConsumerGroupOffsets("secret", Map.of(new TopicPartition("secret", 0), new OffsetAndMetadata(0)))
                     .all()
                     .get(30, TimeUnit.SECONDS);
@@ -214,7 +230,7 @@ final class RightsTest {
     /** Returns the errors in a response, without 0. */
     private static Set<Integer> errors(String response) {
         Set<Integer> errors = new TreeSet<>();
-        Matcher found = Pattern.compile("errorCode=(-?\\d+)").matcher(response);
+        Matcher found = Pattern.compile("[eE]rrorCode=(-?\\d+)").matcher(response);
         while (found.find()) {
             errors.add(Integer.valueOf(found.group(1)));
         }
@@ -239,5 +255,20 @@ final class RightsTest {
     @Test
     void showsNoTopic() throws Exception {
         assertThat(answer(3, (short) 12, "{topics: null}")).doesNotContain("secret");
+    }
+
+    @Test
+    void refusesATransactionalId() throws Exception {
+        assertThat(errors(answer(10, (short) 5, "{keyType: 1, coordinatorKeys: ['secret']}")))
+                .containsExactly(53);
+        assertThat(errors(answer(22, (short) 5, "{transactionalId: 'secret', transactionTimeoutMs: 1000}")))
+                .containsExactly(53);
+        assertThat(
+                        errors(
+                                answer(
+                                        0,
+                                        (short) 12,
+                                        "{transactionalId: 'secret', acks: -1, topicData: [{name: 't', partitionData: [{records: ''}]}]}")))
+                .containsExactly(53);
     }
 }

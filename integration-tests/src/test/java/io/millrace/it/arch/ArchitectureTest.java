@@ -78,6 +78,8 @@ class ArchitectureTest {
             "QueueDispatch",
             "QueueHistory",
             "Topics",
+            "TransactionCoordinator",
+            "TransactionInspector",
             "Verification");
 
     private static final String[] PURE = {

@@ -95,10 +95,12 @@ public final class PartitionTable {
                 partition.handle(),
                 partition.logStart(),
                 partition.logEnd(),
-                partition.lastStableOffset(),
+                partition.stableEnd(),
                 Math.min(partition.records(), partition.logEnd() - partition.logStart()),
                 partition.bytes(),
                 partition.leaderEpoch(),
-                partition.maxTimestamp());
+                partition.maxTimestamp(),
+                Math.min(partition.stableEnd(), partition.recordsEnd()),
+                partition.markers().end());
     }
 }

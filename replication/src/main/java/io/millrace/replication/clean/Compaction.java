@@ -26,6 +26,9 @@ import java.util.concurrent.TimeUnit;
  * record with a key and no value, is removed some time after all records that it deletes. Records without a key are
  * kept. So are tombstones behind records that cannot be read, because those may have the deleted key.
  *
+ * <p>A round ends below the last stable offset. Aborted records supersede nothing, and are removed. Transaction markers
+ * expire as tombstones do, so they outlive the aborted records.
+ *
  * <p>A compaction has no state of its own: the next leader continues where this one stopped.
  *
  * @param maxKeys maximum number of keys in memory, 24 to 64 bytes each
@@ -72,6 +75,7 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         long end = rules.minLagMillis() == 0
                 ? look.partition().logEnd()
                 : stored.endOfOlder(partition, nowMillis - rules.minLagMillis() + 1);
+        end = Math.min(end, stored.endOfStable(partition));
         long dirty = Math.max(look.cleaning().compactedTo(), look.partition().logStart());
         if (end <= dirty && removable == 0) {
             return Round.NOTHING;
@@ -141,7 +145,9 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
                 return -1;
             }
             for (Batches.Batch batch : new Batches(extent.batches())) {
-                learn(latest, extent.batches(), batch.position());
+                if (!batch.header().isControl() && extent.aborted().of(batch.header()) == null) {
+                    learn(latest, extent.batches(), batch.position());
+                }
             }
             next = extent.row().lastOffset() + 1;
         }
@@ -188,11 +194,25 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
             if (record.offset() < latest.get(key)) {
                 return true;
             }
+            return record.valueLength() < 0 && hasExpired(record.offset());
+        }
+
+        @Override
+        public boolean dropsMarker(long offset) {
+            return hasExpired(offset);
+        }
+
+        @Override
+        public boolean dropsAborted() {
+            return true;
+        }
+
+        private boolean hasExpired(long offset) {
             // A tombstone that must be kept is not counted: it starts to wait in the first round that can remove it.
-            if (keepsTombstones || record.valueLength() >= 0) {
+            if (keepsTombstones) {
                 return false;
             }
-            if (record.offset() < removable) {
+            if (offset < removable) {
                 return true;
             }
             tombstones++;

@@ -32,13 +32,20 @@ record Filtered(ExtentRow row, List<Kept> kept, int dropped, int undecoded) {
         for (Batches.Batch each : new Batches(extent.batches())) {
             BatchHeader header = each.header();
             ByteBuffer batch = extent.batches().slice(each.position(), header.sizeInBytes());
-            Kept rest;
+            if (header.isControl()
+                    ? filter.dropsMarker(header.baseOffset())
+                    : filter.dropsAborted() && extent.aborted().of(header) != null) {
+                dropped += header.recordCount();
+                continue;
+            }
+            Kept rest = new Kept(header.baseOffset(), header.lastOffset(), header.recordCount(), batch);
             try {
-                rest = Decompression.bounded(limits -> filter(batch, filter, limits));
+                if (!header.isControl()) {
+                    rest = Decompression.bounded(limits -> filter(batch, filter, limits));
+                }
             } catch (InvalidBatchException e) {
                 undecoded++;
                 filter.skipped();
-                rest = new Kept(header.baseOffset(), header.lastOffset(), header.recordCount(), batch);
             }
             dropped += header.recordCount() - rest.records();
             if (rest.records() > 0) {

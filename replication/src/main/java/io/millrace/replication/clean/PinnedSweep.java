@@ -23,9 +23,10 @@ public final class PinnedSweep {
     private static final Logger LOG = LoggerFactory.getLogger(PinnedSweep.class);
 
     /**
-     * Pause for a partition after a sweep found unreadable records, because the next sweep would read everything again.
+     * Pause for a partition after a sweep found records that it cannot remove: unreadable ones, or only transaction
+     * markers. The next sweep would read everything again.
      */
-    private static final long AFTER_DAMAGE_NANOS = TimeUnit.HOURS.toNanos(1);
+    private static final long PAUSE_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final Shard shard;
     private final Pace pace;
@@ -68,8 +69,8 @@ public final class PinnedSweep {
                     .run(stretch.from(), stretch.to());
             records += swept.dropped();
             bytes += swept.freedBytes();
-            if (swept.damaged() + swept.undecoded() > 0) {
-                waiting.put(partition, nanoTime.getAsLong() + AFTER_DAMAGE_NANOS);
+            if (swept.damaged() + swept.undecoded() > 0 || (swept.isComplete() && swept.dropped() == 0)) {
+                waiting.put(partition, nanoTime.getAsLong() + PAUSE_NANOS);
             }
             next = swept.isComplete() ? shard.starts().unneeded(partition, stretch.to()) : null;
         }

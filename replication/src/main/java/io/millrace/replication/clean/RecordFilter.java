@@ -12,6 +12,16 @@ public interface RecordFilter {
      */
     boolean drops(BatchReader record);
 
+    /** Returns whether a transaction marker is dropped. {@link #drops} never sees one, since its key is no user's key. */
+    default boolean dropsMarker(long offset) {
+        return false;
+    }
+
+    /** Returns whether aborted batches are dropped, without being decoded. */
+    default boolean dropsAborted() {
+        return false;
+    }
+
     /** Notifies the filter that the sweep has passed records that it could not filter, and that remain stored. */
     default void skipped() {}
 }

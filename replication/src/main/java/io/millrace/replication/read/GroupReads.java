@@ -1,6 +1,7 @@
 package io.millrace.replication.read;
 
 import io.millrace.replication.GroupStanding;
+import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
@@ -97,8 +98,9 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
 
     private GroupStanding standing(Rows rows, Partition partition, Position position) {
         long next = Math.max(position.offset(), partition.logStart());
-        ExtentRow extent = next >= partition.logEnd() ? null : ExtentRows.locate(rows, partition.handle(), next);
-        return new GroupStanding(PartitionTable.status(partition), position, extent == null ? -1 : stored(extent));
+        PartitionStatus status = PartitionTable.status(partition);
+        ExtentRow extent = next >= status.backlogEnd() ? null : ExtentRows.locate(rows, partition.handle(), next);
+        return new GroupStanding(status, position, extent == null ? -1 : stored(extent));
     }
 
     /**

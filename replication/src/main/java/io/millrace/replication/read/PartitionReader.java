@@ -6,6 +6,7 @@ import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.OffsetAtTime;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.apply.NewestExtents;
@@ -21,8 +22,10 @@ import io.millrace.replication.extent.ReadCursors;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.transaction.AbortedRanges;
 import io.millrace.storage.ExtentSource;
 import io.millrace.storage.FrameLog;
 import io.millrace.storage.PartitionIndex;
@@ -80,8 +83,8 @@ public final class PartitionReader {
     }
 
     /** @param takesLong whether to return a first batch that is larger than {@code maxBytes} */
-    public ReadBatches read(PartitionId id, long offset, int maxBytes, boolean takesLong) {
-        Request request = new Request(offset, maxBytes, takesLong);
+    public ReadBatches read(PartitionId id, long offset, int maxBytes, boolean takesLong, Isolation isolation) {
+        Request request = new Request(offset, maxBytes, takesLong, isolation);
         ReadBatches read = readNewest(id, request, source, Long.MAX_VALUE);
         return read != null ? read : withPartition(id, snapshot -> snapshot.read(request));
     }
@@ -93,8 +96,9 @@ public final class PartitionReader {
      * @param maxExtentBytes maximum size of the extents that the read may touch
      * @return null if only {@link #read} can answer
      */
-    public @Nullable ReadBatches readInMemory(PartitionId id, long offset, int maxBytes, int maxExtentBytes) {
-        return readNewest(id, new Request(offset, maxBytes, false), resident, maxExtentBytes);
+    public @Nullable ReadBatches readInMemory(
+            PartitionId id, long offset, int maxBytes, int maxExtentBytes, Isolation isolation) {
+        return readNewest(id, new Request(offset, maxBytes, false, isolation), resident, maxExtentBytes);
     }
 
     /** Reads without the index; null if that is not possible. */
@@ -104,11 +108,17 @@ public final class PartitionReader {
         if (partition == null || !request.isWithin(partition)) {
             return null;
         }
+        if (request.offset() >= request.end(partition)) {
+            return request.nothing(partition);
+        }
+        if (request.mayMeetAborted(partition)) {
+            return null;
+        }
         List<ExtentRow> run = newest.from(partition, request.offset());
         if (run == null) {
             return null;
         }
-        Selection selection = new Selection(partition, request.maxBytes());
+        Selection selection = new Selection(request.end(partition), request.maxBytes());
         for (ExtentRow row : run) {
             if (!selection.add(row)) {
                 break;
@@ -119,7 +129,8 @@ public final class PartitionReader {
         }
         List<EpochStart> epochs = List.of(new EpochStart(partition.leaderEpoch(), partition.firstOffset()));
         try {
-            return new Batches(partition, selection.extents, epochs, bytes).read(request);
+            ReadBatches read = new Batches(partition, selection.extents, epochs, bytes).read(request);
+            return IsolationFilter.apply(read, request.offset(), request.isolation(), AbortedRanges.NONE);
         } catch (DamageException | ResidentBytes.EvictedException e) {
             return null;
         } catch (StorageException e) {
@@ -162,9 +173,22 @@ public final class PartitionReader {
         }
     }
 
-    private record Request(long offset, int maxBytes, boolean takesLong) {
+    private record Request(long offset, int maxBytes, boolean takesLong, Isolation isolation) {
         Request {
             maxBytes = Math.min(Math.max(0, maxBytes), MAX_READ_BYTES);
+        }
+
+        long end(Partition partition) {
+            return isolation.endsAtStableOffset() ? partition.stableEnd() : partition.logEnd();
+        }
+
+        boolean mayMeetAborted(Partition partition) {
+            return isolation.endsAtStableOffset()
+                    && offset < partition.markers().abortedEnd();
+        }
+
+        ReadBatches nothing(Partition partition) {
+            return new ReadBatches(ByteBuffer.allocate(0), offset, PartitionTable.status(partition));
         }
 
         boolean isWithin(Partition partition) {
@@ -175,18 +199,18 @@ public final class PartitionReader {
     /** Collects enough extents for a read. The first one does not count, since the read may begin near its end. */
     private static final class Selection {
         private final List<ExtentRow> extents = new ArrayList<>();
-        private final long logEnd;
+        private final long end;
         private final int maxBytes;
         private long bytes;
 
-        Selection(Partition partition, int maxBytes) {
-            this.logEnd = partition.logEnd();
+        Selection(long end, int maxBytes) {
+            this.end = end;
             this.maxBytes = maxBytes;
         }
 
         /** Takes the next extent, and returns whether more are needed. */
         boolean add(ExtentRow row) {
-            if (row.baseOffset() >= logEnd) {
+            if (row.baseOffset() >= end) {
                 return false;
             }
             extents.add(row);
@@ -221,7 +245,8 @@ public final class PartitionReader {
                 Place from = place(first, extents.get(0), offset);
                 int withheld = request.takesLong() ? 0 : sizeIfLonger(extents.get(0), from, maxBytes);
                 return withheld > 0
-                        ? new ReadBatches(ByteBuffer.allocate(0), offset, PartitionTable.status(partition), withheld)
+                        ? new ReadBatches(
+                                ByteBuffer.allocate(0), offset, PartitionTable.status(partition), withheld, List.of())
                         : read(bytes, first, from, offset, maxBytes);
             } catch (DamageException e) {
                 if (e.damage().to() > offset) {
@@ -311,10 +336,18 @@ public final class PartitionReader {
             if (!request.isWithin(partition)) {
                 throw outOfRange(request.offset()).asException();
             }
-            Selection selection = new Selection(partition, request.maxBytes());
+            if (request.offset() >= request.end(partition)) {
+                return request.nothing(partition);
+            }
+            Selection selection = new Selection(request.end(partition), request.maxBytes());
             ExtentRows.scan(rows, partition.handle(), request.offset(), selection::add);
             try {
-                return new Batches(partition, selection.extents, epochs, source).read(request);
+                ReadBatches read = new Batches(partition, selection.extents, epochs, source).read(request);
+                AbortedRanges aborted =
+                        request.mayMeetAborted(partition) && read.batches().hasRemaining()
+                                ? AbortedRows.overlapping(rows, partition, request.offset(), read.nextOffset())
+                                : AbortedRanges.NONE;
+                return IsolationFilter.apply(read, request.offset(), request.isolation(), aborted);
             } catch (DamageException e) {
                 throw damaged(e.damage()).asException();
             }
@@ -365,7 +398,7 @@ public final class PartitionReader {
 
         private @Nullable OffsetAtTime find(ByteBuffer batch, long timestamp) {
             BatchHeader header = BatchHeader.read(batch, 0);
-            if (header.maxTimestamp() < timestamp) {
+            if (header.maxTimestamp() < timestamp || header.isControl()) {
                 return null;
             }
             try {

@@ -4,6 +4,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Appended;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.OffsetAtTime;
 import io.millrace.replication.PartitionStatus;
@@ -24,6 +25,7 @@ import io.millrace.replication.read.GroupReads;
 import io.millrace.replication.read.LogStarts;
 import io.millrace.replication.read.PartitionReader;
 import io.millrace.replication.read.QueueReads;
+import io.millrace.replication.read.TransactionReads;
 import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.EntryResult;
@@ -478,16 +480,21 @@ public final class Shard implements AutoCloseable {
      * <p>Faults: UNKNOWN_PARTITION; OFFSET_OUT_OF_RANGE with the range; CORRUPT if the first requested batch is
      * damaged, with exactly the range that cannot be read. Readable batches before a damaged one are returned first.
      */
+    public ReadBatches read(PartitionId partition, long offset, int maxBytes, Isolation isolation) {
+        return repairing(partition, () -> reader.read(partition, offset, maxBytes, true, isolation));
+    }
+
+    /** Reads the batches as they are stored, with markers and with open and aborted records. */
     public ReadBatches read(PartitionId partition, long offset, int maxBytes) {
-        return repairing(partition, () -> reader.read(partition, offset, maxBytes, true));
+        return read(partition, offset, maxBytes, Isolation.STORED);
     }
 
     /**
      * As {@link #read}, but returns nothing if the first batch alone is larger than {@code maxBytes}. In that case, it
      * reads only the header of that batch.
      */
-    public ReadBatches readWithin(PartitionId partition, long offset, int maxBytes) {
-        return repairing(partition, () -> reader.read(partition, offset, maxBytes, false));
+    public ReadBatches readWithin(PartitionId partition, long offset, int maxBytes, Isolation isolation) {
+        return repairing(partition, () -> reader.read(partition, offset, maxBytes, false, isolation));
     }
 
     /**
@@ -496,8 +503,10 @@ public final class Shard implements AutoCloseable {
      *
      * @param maxExtentBytes limits the work: the maximum size of the extents that the read may touch
      */
-    public @Nullable ReadBatches readInMemory(PartitionId partition, long offset, int maxBytes, int maxExtentBytes) {
-        return reading(() -> Optional.ofNullable(reader.readInMemory(partition, offset, maxBytes, maxExtentBytes)))
+    public @Nullable ReadBatches readInMemory(
+            PartitionId partition, long offset, int maxBytes, int maxExtentBytes, Isolation isolation) {
+        return reading(() -> Optional.ofNullable(
+                        reader.readInMemory(partition, offset, maxBytes, maxExtentBytes, isolation)))
                 .orElse(null);
     }
 
@@ -606,6 +615,11 @@ public final class Shard implements AutoCloseable {
     /** Returns the state of groups in this shard. */
     public GroupReads groups() {
         return groups;
+    }
+
+    /** Returns the state of transactions in this shard. */
+    public TransactionReads transactions() {
+        return new TransactionReads(this::viewing);
     }
 
     /** Returns the state of work queues on this shard's partitions. */

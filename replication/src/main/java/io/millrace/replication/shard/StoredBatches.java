@@ -18,9 +18,11 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
 import io.millrace.replication.state.command.BatchReplacement;
+import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.transaction.AbortedRanges;
 import io.millrace.storage.ExtentSource;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.StorageException;
@@ -69,8 +71,9 @@ public record StoredBatches(
      * An extent with its batches.
      *
      * @param batches all of them, verified
+     * @param aborted the aborted transactions among them
      */
-    public record Stored(ExtentRow row, int leaderEpoch, ByteBuffer batches) {}
+    public record Stored(ExtentRow row, int leaderEpoch, ByteBuffer batches, AbortedRanges aborted) {}
 
     /**
      * The replacement of some extents.
@@ -81,6 +84,15 @@ public record StoredBatches(
 
     public Look look(PartitionId id) {
         return viewing(id, (view, partition) -> new Look(partition, CleaningRow.get(view, partition.handle())));
+    }
+
+    /** Returns the end of the extents that are entirely below the last stable offset. */
+    public long endOfStable(PartitionId id) {
+        return viewing(id, (view, partition) -> {
+            long stable = partition.stableEnd();
+            ExtentRow open = partition.hasOpenRecords() ? ExtentRows.locate(view, partition.handle(), stable) : null;
+            return open == null ? stable : Math.min(stable, open.baseOffset());
+        });
     }
 
     /** Returns the last offset of the last stored batch; -1 if there is none from the log start on. */
@@ -127,7 +139,11 @@ public record StoredBatches(
                 extents.known().found(DamagedExtent.of(id, row, e.damage()));
                 throw ExtentReader.fault(e.damage(), "partition/" + id).asException();
             }
-            return Optional.of(new Stored(row, EpochRow.epochAt(epochs, row.baseOffset()), batches.flip()));
+            return Optional.of(new Stored(
+                    row,
+                    EpochRow.epochAt(epochs, row.baseOffset()),
+                    batches.flip(),
+                    AbortedRows.overlapping(view, partition, row.baseOffset(), row.lastOffset() + 1)));
         });
     }
 

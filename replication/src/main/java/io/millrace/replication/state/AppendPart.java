@@ -1,6 +1,7 @@
 package io.millrace.replication.state;
 
 import io.millrace.record.BatchHeader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One record batch of an entry: the fields of its header, and the offset that it was assigned. Apply is unconditional:
@@ -13,6 +14,7 @@ import io.millrace.record.BatchHeader;
  * @param leaderEpoch epoch base of the partition + Raft term
  * @param coordinatorEpoch of the transaction coordinator, for control batches: reserved
  * @param atOffset the base offset may skip offsets (mirror, restore)
+ * @param transaction null: the batch belongs to no transaction
  */
 public record AppendPart(
         int partition,
@@ -29,7 +31,18 @@ public record AppendPart(
         long maxTimestamp,
         int leaderEpoch,
         int coordinatorEpoch,
-        boolean atOffset) {
+        boolean atOffset,
+        @Nullable InTransaction transaction) {
+    private static final int TRANSACTIONAL = 0x10;
+    private static final int CONTROL = 0x20;
+
+    /**
+     * The transaction of a batch or marker.
+     *
+     * @param id empty, except in the transaction's first batch in the partition
+     * @param aborts whether the batch is an abort marker
+     */
+    public record InTransaction(long number, String id, boolean aborts) {}
 
     /** Creates the part for a batch at an offset. */
     public static AppendPart of(BatchHeader batch, int partition, long baseOffset, int leaderEpoch) {
@@ -48,11 +61,20 @@ public record AppendPart(
                 batch.maxTimestamp(),
                 leaderEpoch,
                 0,
-                false);
+                false,
+                null);
     }
 
     /** Returns the part with facts after the batch. */
     public AppendPart withFacts(int bytes) {
+        return with(bytes, transaction);
+    }
+
+    public AppendPart in(InTransaction owner) {
+        return with(factsLength, owner);
+    }
+
+    private AppendPart with(int bytes, @Nullable InTransaction owner) {
         return new AppendPart(
                 partition,
                 baseOffset,
@@ -68,7 +90,8 @@ public record AppendPart(
                 maxTimestamp,
                 leaderEpoch,
                 coordinatorEpoch,
-                atOffset);
+                atOffset,
+                owner);
     }
 
     public long lastOffset() {
@@ -80,8 +103,12 @@ public record AppendPart(
         return producerId >= 0 && baseSequence >= 0;
     }
 
-    /** Returns whether the batch is transactional or a control batch: reserved. */
-    public boolean isReservedKind() {
-        return (attributes & 0x30) != 0;
+    /** Returns whether the batch's attributes say that it belongs to a transaction. */
+    public boolean isTransactional() {
+        return (attributes & (TRANSACTIONAL | CONTROL)) != 0;
+    }
+
+    public boolean isMarker() {
+        return (attributes & CONTROL) != 0;
     }
 }

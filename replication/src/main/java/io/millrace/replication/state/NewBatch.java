@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param expectedEnd the log end that the partition must have; {@link #ANY_END}: any
  * @param ids message ids: records whose ids were stored before are removed; null: ids are not checked
  * @param anyFirstSequence whether an unknown producer may begin at another sequence than 0
+ * @param transaction which its coordinator has confirmed; null: the batch is not transactional
  */
 public record NewBatch(
         PartitionId partition,
@@ -18,7 +19,8 @@ public record NewBatch(
         ByteBuffer bytes,
         long expectedEnd,
         @Nullable MessageIds ids,
-        boolean anyFirstSequence) {
+        boolean anyFirstSequence,
+        @Nullable TransactionTag transaction) {
     public static final long ANY_END = -1;
 
     /** @throws IllegalArgumentException if the buffer contains anything but one batch */
@@ -28,7 +30,7 @@ public record NewBatch(
             long expectedEnd,
             @Nullable MessageIds ids,
             boolean anyFirstSequence) {
-        this(partition, BatchHeader.read(bytes, bytes.position()), bytes, expectedEnd, ids, anyFirstSequence);
+        this(partition, BatchHeader.read(bytes, bytes.position()), bytes, expectedEnd, ids, anyFirstSequence, null);
         if (header.sizeInBytes() != bytes.remaining()) {
             throw new IllegalArgumentException("the batch has " + header.sizeInBytes()
                     + " bytes according to its header, but its buffer has " + bytes.remaining());
@@ -41,6 +43,10 @@ public record NewBatch(
 
     /** Returns the batch with other message ids; null: none. */
     public NewBatch with(@Nullable MessageIds next) {
-        return new NewBatch(partition, header, bytes, expectedEnd, next, anyFirstSequence);
+        return new NewBatch(partition, header, bytes, expectedEnd, next, anyFirstSequence, transaction);
+    }
+
+    public NewBatch in(TransactionTag owner) {
+        return new NewBatch(partition, header, bytes, expectedEnd, ids, anyFirstSequence, owner);
     }
 }

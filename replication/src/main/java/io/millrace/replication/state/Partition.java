@@ -6,6 +6,7 @@ package io.millrace.replication.state;
  * @param handle local to the shard, never reused
  * @param epochBase leader epoch = base + Raft term
  * @param firstOffset of this element of the partition's chain
+ * @param lastStableOffset first offset of the oldest open transaction, else the log end; may be below the log start
  * @param records in [logStart, logEnd)
  * @param bytes of live batches
  * @param leaderEpoch of the last batch; -1: none yet
@@ -28,7 +29,8 @@ public record Partition(
         int leaderEpoch,
         long maxTimestamp,
         long checksum,
-        long checksumFrom) {
+        long checksumFrom,
+        MarkerBounds markers) {
 
     /** Creates a partition in its state before the first write. */
     public static Partition fresh(ShardCommand.NewPartition made, int handle) {
@@ -46,7 +48,8 @@ public record Partition(
                 -1,
                 -1,
                 RollingChecksum.START,
-                first);
+                first,
+                MarkerBounds.NONE);
     }
 
     /** Returns the leader epoch of records that are written in a Raft term. */
@@ -74,12 +77,50 @@ public record Partition(
                 leaderEpoch,
                 maxTimestamp,
                 checksum,
-                checksumFrom);
+                checksumFrom,
+                markers);
     }
 
-    /** Returns the partition after a batch was appended. The part's base offset is at or above the log end. */
+    /** Returns whether an open transaction has records in the partition. */
+    public boolean hasOpenRecords() {
+        return lastStableOffset < logEnd;
+    }
+
+    /** Returns the offset at which readers of committed records stop. */
+    public long stableEnd() {
+        return Math.max(lastStableOffset, logStart);
+    }
+
+    /** Returns the log end without trailing markers. */
+    public long recordsEnd() {
+        return markers.end() == logEnd ? markers.runStart() : logEnd;
+    }
+
+    public Partition withLastStableOffset(long offset) {
+        return new Partition(
+                id,
+                handle,
+                epochBase,
+                firstOffset,
+                logStart,
+                logEnd,
+                offset,
+                records,
+                bytes,
+                leaderEpoch,
+                maxTimestamp,
+                checksum,
+                checksumFrom,
+                markers);
+    }
+
+    /**
+     * Returns the partition after a batch was appended. The part's base offset is at or above the log end. After a
+     * marker, the caller must set the last stable offset, which depends on the other open transactions.
+     */
     public Partition after(AppendPart part) {
         long end = part.lastOffset() + 1;
+        AppendPart.InTransaction transaction = part.transaction();
         return new Partition(
                 id,
                 handle,
@@ -87,12 +128,15 @@ public record Partition(
                 firstOffset,
                 logStart,
                 end,
-                end,
+                transaction != null || hasOpenRecords() ? lastStableOffset : end,
                 records + part.recordCount(),
                 bytes + part.length(),
                 part.leaderEpoch(),
                 Math.max(maxTimestamp, part.maxTimestamp()),
                 RollingChecksum.after(checksum, part),
-                checksumFrom);
+                checksumFrom,
+                transaction != null && part.isMarker()
+                        ? markers.after(part.baseOffset(), transaction.aborts())
+                        : markers);
     }
 }

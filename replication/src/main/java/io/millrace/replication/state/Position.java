@@ -1,5 +1,6 @@
 package io.millrace.replication.state;
 
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaderEpoch of the last record before the offset; -1: not known
  * @param metadata of the last commit; at most {@link #MAX_METADATA_BYTES} in UTF-8
  * @param changedAtMicros shard time at which the offset was last initialised, committed or reset
+ * @param pending offsets of open transactions, in the order of their arrival
  */
 public record Position(
         long offset,
@@ -20,8 +22,50 @@ public record Position(
         int leaderEpoch,
         String metadata,
         long changedAtMicros,
-        Origin origin) {
+        Origin origin,
+        List<Pending> pending) {
     public static final int MAX_METADATA_BYTES = 4096;
+    public static final int MAX_PENDING = 8;
+
+    public Position {
+        pending = List.copyOf(pending);
+    }
+
+    /** Creates a position without pending offsets. */
+    public Position(
+            long offset,
+            long ownerEpoch,
+            @Nullable UUID owner,
+            int leaderEpoch,
+            String metadata,
+            long changedAtMicros,
+            Origin origin) {
+        this(offset, ownerEpoch, owner, leaderEpoch, metadata, changedAtMicros, origin, List.of());
+    }
+
+    /**
+     * An offset that becomes the position if its transaction commits.
+     *
+     * @param offset negative: the group then has no committed offset
+     */
+    public record Pending(long producerId, long number, long offset, int leaderEpoch, String metadata) {
+        public boolean belongsTo(long producer, long transaction) {
+            return producerId == producer && number == transaction;
+        }
+    }
+
+    /** Returns the position with other pending offsets. A new owner epoch revokes the owner. */
+    public Position withPending(long epoch, List<Pending> offsets) {
+        return new Position(
+                offset,
+                epoch,
+                epoch == ownerEpoch ? owner : null,
+                leaderEpoch,
+                metadata,
+                changedAtMicros,
+                origin,
+                offsets);
+    }
 
     /** How the offset was set. The numbers are stored in rows and never change. */
     public enum Origin {

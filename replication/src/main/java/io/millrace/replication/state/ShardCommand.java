@@ -38,6 +38,14 @@ public sealed interface ShardCommand<R extends CommandResult> {
         UUID group();
     }
 
+    /** A command of transactions. The package {@code transaction} declares them. */
+    non-sealed interface Transactional<R extends CommandResult> extends ShardCommand<R> {}
+
+    /** Changes nothing. A read that follows it on the same replica sees all writes that were acknowledged before it. */
+    record ReadBarrier() implements ShardCommand<BarrierPassed> {}
+
+    record BarrierPassed() implements CommandResult {}
+
     /** Creates partitions. One that exists (by topic id and number) keeps its handle and state. */
     record CreatePartitions(List<NewPartition> partitions) implements ShardCommand<PartitionsCreated> {
         public CreatePartitions {

@@ -5,9 +5,11 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.Producer;
+import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.replication.state.sequence.Sequencer;
+import io.millrace.replication.state.transaction.Participation;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
 import java.util.UUID;
@@ -40,6 +42,11 @@ final class AppliedReads implements Sequencer.AppliedState {
     @Override
     public @Nullable Position position(int partition, UUID group) {
         return PositionRow.get(rows(), partition, group);
+    }
+
+    @Override
+    public Participation participation(int partition, long producerId) {
+        return OpenRows.get(rows(), partition, producerId);
     }
 
     Rows rows() {

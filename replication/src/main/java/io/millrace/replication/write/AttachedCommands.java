@@ -6,6 +6,7 @@ import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.sequence.Sequencer;
 import io.millrace.replication.write.WriteRequest.Command;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -48,7 +49,7 @@ public final class AttachedCommands {
     }
 
     /**
-     * Attaches a command to the next append, if that is small, not transactional, and begins at an offset in a term.
+     * Attaches a command to the next append, if that is small, readable at once, and begins at an offset in a term.
      *
      * @param command called on the writer's thread with the offset after the append; must not block
      * @return null: another command waits for the partition
@@ -61,7 +62,8 @@ public final class AttachedCommands {
 
     /** Uses up the partition's attachment. Returns its command if that is to be written with the append. */
     @Nullable
-    Command take(WriteRequest.Append append, AppendPart part, long term) {
+    Command take(WriteRequest.Append append, Sequencer.Assigned assigned, long term) {
+        AppendPart part = assigned.part();
         Attachment found =
                 waiting.isEmpty() ? null : waiting.remove(append.batch().partition());
         if (found == null) {
@@ -70,7 +72,7 @@ public final class AttachedCommands {
         if (found.term != term
                 || found.offset != part.baseOffset()
                 || part.length() >= ProposalPace.BURST_BYTES
-                || part.isReservedKind()) {
+                || !assigned.isStable()) {
             found.result.completeExceptionally(
                     Fault.of(ErrorCode.CANCELLED, append.resource(), "the append does not suit the attached command")
                             .asException());

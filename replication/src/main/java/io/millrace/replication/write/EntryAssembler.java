@@ -11,6 +11,7 @@ import io.millrace.replication.state.sequence.JointSequencer;
 import io.millrace.replication.state.sequence.Sequencer;
 import io.millrace.replication.state.sequence.UniqueIds;
 import io.millrace.replication.state.sequence.UniqueIds.Fresh;
+import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
 import io.millrace.replication.write.WriteRequest.Append;
 import io.millrace.replication.write.WriteRequest.Command;
 import io.millrace.replication.write.WriteRequest.Joint;
@@ -87,6 +88,9 @@ final class EntryAssembler {
                 }
             } else if (request instanceof Command command) {
                 sequencer.note(command.command());
+                if (command.command() instanceof WriteMarkers end) {
+                    sequencer.end(end, entry.term(), entry.timeMicros()).forEach(entry::add);
+                }
                 entry.add(command);
             } else {
                 throw new AssertionError("unhandled request: " + request);
@@ -123,7 +127,7 @@ final class EntryAssembler {
         Sequencer.Assignment assignment = sequencer.assign(fresh.batch(), entry.term(), entry.timeMicros());
         if (assignment instanceof Sequencer.Assigned assigned) {
             entry.add(append, fresh, placed(fresh, assigned.part(), entry));
-            Command attached = attachments.take(append, assigned.part(), entry.term());
+            Command attached = attachments.take(append, assigned, entry.term());
             if (attached != null) {
                 entry.attach(attached);
             }

@@ -8,6 +8,7 @@ import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.EntryResult;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.sequence.Sequencer;
 import io.millrace.replication.state.sequence.UniqueIds.Fresh;
 import io.millrace.replication.write.WriteRequest.Append;
 import io.millrace.replication.write.WriteRequest.Command;
@@ -31,7 +32,8 @@ public final class EntryDraft {
     private static final int STAMP_BYTES = 16;
     private static final int LENGTH_COUNTS_FROM = 12;
 
-    private record Placed(Append request, Fresh fresh, AppendPart part) {
+    /** @param request null for a marker */
+    private record Placed(@Nullable Append request, Fresh fresh, AppendPart part) {
         private int bytes() {
             return part.length() + part.factsLength();
         }
@@ -109,7 +111,12 @@ public final class EntryDraft {
         place(request, fresh, part);
     }
 
-    private void place(Append request, Fresh fresh, AppendPart part) {
+    /** Adds a marker of the command that is added next. */
+    void add(Sequencer.Marker marker) {
+        place(null, Fresh.whole(marker.batch()), marker.part());
+    }
+
+    private void place(@Nullable Append request, Fresh fresh, AppendPart part) {
         Placed one = new Placed(request, fresh, part);
         placed.add(one);
         payloadBytes += one.bytes();
@@ -206,13 +213,15 @@ public final class EntryDraft {
         for (int i = 0; i < placed.size(); i++) {
             EntryResult.AppendedPart part = result.parts().get(i);
             Placed one = placed.get(i);
-            one.request()
-                    .future()
-                    .complete(new Appended(
-                            part.baseOffset(),
-                            false,
-                            part.logStart(),
-                            one.fresh().repeatedAt(part.baseOffset())));
+            if (one.request() != null) {
+                one.request()
+                        .future()
+                        .complete(new Appended(
+                                part.baseOffset(),
+                                false,
+                                part.logStart(),
+                                one.fresh().repeatedAt(part.baseOffset())));
+            }
         }
         for (int i = 0; i < commands.size(); i++) {
             Command request = commands.get(i).request();

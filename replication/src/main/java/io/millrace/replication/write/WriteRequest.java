@@ -6,6 +6,7 @@ import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.sequence.UniqueIds;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -54,7 +55,8 @@ public sealed interface WriteRequest {
 
         @Override
         public int headerBytes() {
-            return PART_BYTES;
+            TransactionTag transaction = batch.transaction();
+            return PART_BYTES + (transaction == null ? 0 : transaction.headerBytes());
         }
 
         @Override

@@ -80,6 +80,7 @@ class PartitionTableTest {
                 records == 0 ? before.leaderEpoch() : 1,
                 before.maxTimestamp(),
                 before.checksum(),
-                before.checksumFrom());
+                before.checksumFrom(),
+                before.markers());
     }
 }

@@ -49,8 +49,21 @@ class FormatsTest {
     private static final UUID GROUP = new UUID(0x0102_0304_0506_0708L, 0x090a_0b0c_0d0e_0f10L);
     private static final UUID MEMBER = new UUID(-1, 1);
 
-    private static final Partition PARTITION =
-            new Partition(Histories.partition(3), 1, 5, 100, 110, 120, 119, 9, 4096, 17, 1_700_000_000_123L, -77, 100);
+    private static final Partition PARTITION = new Partition(
+            Histories.partition(3),
+            1,
+            5,
+            100,
+            110,
+            120,
+            119,
+            9,
+            4096,
+            17,
+            1_700_000_000_123L,
+            -77,
+            100,
+            MarkerBounds.NONE);
     /** As version 1 had it: the checksum begins where the row ends. */
     private static final Partition PARTITION_1 = new Partition(
             Histories.partition(3),
@@ -65,7 +78,8 @@ class FormatsTest {
             17,
             1_700_000_000_123L,
             RollingChecksum.START,
-            120);
+            120,
+            MarkerBounds.NONE);
 
     private static final Producer PRODUCER = new Producer(
             (short) 3, 0, -1, List.of(new Producer.Batch(0, 4, 100, 77), new Producer.Batch(5, 5, 105, 88)));
@@ -86,7 +100,22 @@ class FormatsTest {
     private static final EntryHeader HEADER = new EntryHeader(
             1_700_000_000_000_001L,
             List.of(new AppendPart(
-                    1, 1000, 4, 5, 333, 0, 0xCAFEBABE, (short) 2, 77, (short) 3, 12, 1_700_000_000_123L, 17, 0, true)),
+                    1,
+                    1000,
+                    4,
+                    5,
+                    333,
+                    0,
+                    0xCAFEBABE,
+                    (short) 2,
+                    77,
+                    (short) 3,
+                    12,
+                    1_700_000_000_123L,
+                    17,
+                    0,
+                    true,
+                    null)),
             List.of(
                     new ShardCommand.CreatePartitions(
                             List.of(new ShardCommand.NewPartition(Histories.partition(2), 5, 100))),

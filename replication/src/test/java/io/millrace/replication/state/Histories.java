@@ -2,11 +2,13 @@ package io.millrace.replication.state;
 
 import io.millrace.record.BatchHeader;
 import io.millrace.replication.state.apply.Applier;
+import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.replication.state.row.ShardRow;
 import io.millrace.replication.state.sequence.Sequencer;
+import io.millrace.replication.state.transaction.Participation;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
@@ -54,7 +56,7 @@ public final class Histories {
 
     /** A batch of which the sequencer reads the header only. */
     public static NewBatch newBatch(int partition, BatchHeader header) {
-        return new NewBatch(partition(partition), header, ByteBuffer.allocate(0), NewBatch.ANY_END, null, false);
+        return new NewBatch(partition(partition), header, ByteBuffer.allocate(0), NewBatch.ANY_END, null, false, null);
     }
 
     /** Applies an entry whose payload lies at the start of a file that is named after the index. */
@@ -109,6 +111,11 @@ public final class Histories {
     /** Applied rows as the sequencer asks for them. */
     public static Sequencer.AppliedState applied(Rows rows) {
         return new Sequencer.AppliedState() {
+            @Override
+            public Participation participation(int partition, long producerId) {
+                return OpenRows.get(rows, partition, producerId);
+            }
+
             @Override
             public @Nullable Partition partition(PartitionId id) {
                 return PartitionRow.find(rows, id);

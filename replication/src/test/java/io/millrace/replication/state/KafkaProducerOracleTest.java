@@ -130,7 +130,7 @@ class KafkaProducerOracleTest {
         }
         kafka.update(info);
         kafka.updateMapEndOffset(base + batch.lastOffsetDelta() + 1);
-        return new Sequencer.Assigned(AppendPart.of(batch, 1, base, 1));
+        return new Sequencer.Assigned(AppendPart.of(batch, 1, base, 1), true);
     }
 
     private static String reason(Sequencer.Assignment ours) {

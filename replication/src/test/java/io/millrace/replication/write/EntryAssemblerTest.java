@@ -19,6 +19,7 @@ import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.sequence.Sequencer;
+import io.millrace.replication.state.transaction.Participation;
 import io.millrace.replication.write.WriteRequest.Append;
 import io.millrace.replication.write.WriteRequest.Command;
 import io.millrace.replication.write.WriteRequest.Joint;
@@ -36,6 +37,11 @@ class EntryAssemblerTest {
 
     /** One empty partition, on which the group is at offset 0. */
     private static final Sequencer.AppliedState APPLIED = new Sequencer.AppliedState() {
+        @Override
+        public Participation participation(int partition, long producerId) {
+            return Participation.NONE;
+        }
+
         @Override
         public @Nullable Partition partition(PartitionId id) {
             return id.equals(PARTITION) ? Partition.fresh(new ShardCommand.NewPartition(id, 0, 0), HANDLE) : null;

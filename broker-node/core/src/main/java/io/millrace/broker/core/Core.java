@@ -18,6 +18,7 @@ import io.millrace.broker.produce.Appends;
 import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.queue.admin.QueueCore;
+import io.millrace.broker.transaction.TransactionCoordinator;
 import io.millrace.broker.verify.Verification;
 
 /** The parts of the broker's core that front-ends use. */
@@ -34,6 +35,7 @@ public record Core(
         Fetches fetches,
         GroupCore groups,
         QueueCore queues,
+        TransactionCoordinator transactions,
         Admission admission,
         Verification verification,
         Erasures erasures,

@@ -2,15 +2,19 @@ package io.millrace.broker.fetch;
 
 import io.millrace.error.Fault;
 import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.state.transaction.AbortedRanges;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The result of one part of a query. {@code part}: its index. */
 public sealed interface FetchAnswer {
     int part();
 
-    /** Whole batches, possibly none. */
-    record Records(int part, PartitionStatus status, ByteBuffer batches, long nextOffset) implements FetchAnswer {}
+    /** Whole batches, possibly none. {@code aborted}: as in {@link io.millrace.replication.ReadBatches}. */
+    record Records(
+            int part, PartitionStatus status, ByteBuffer batches, long nextOffset, List<AbortedRanges.Range> aborted)
+            implements FetchAnswer {}
 
     /** @param status the partition's status, if the partition was found */
     record Failed(int part, Fault fault, @Nullable PartitionStatus status) implements FetchAnswer {}

@@ -1,5 +1,6 @@
 package io.millrace.broker.fetch;
 
+import io.millrace.replication.Isolation;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxBytes limit of all parts together; the first batch is returned even if it is larger
  * @param waitNanos maximum wait
  */
-public record FetchQuery(List<Part> parts, int minBytes, int maxBytes, long waitNanos) {
+public record FetchQuery(List<Part> parts, int minBytes, int maxBytes, long waitNanos, Isolation isolation) {
     public FetchQuery {
         parts = List.copyOf(parts);
     }

@@ -230,7 +230,7 @@ public final class FetchSession {
         for (FetchQuery.Part part : query.parts()) {
             try {
                 PartitionStatus status = statuses.apply(part, place(part));
-                long records = status.logEnd() - part.offset();
+                long records = query.isolation().end(status) - part.offset();
                 if (records > 0) {
                     long perRecord = status.records() == 0 ? 1 : Math.max(1, status.bytes() / status.records());
                     bytes += records * perRecord;
@@ -281,9 +281,10 @@ public final class FetchSession {
                 if (bytes >= limit) {
                     read = new ReadBatches(ByteBuffer.allocate(0), part.offset(), status);
                 } else if (mayBlock) {
-                    read = place.shard().readWithin(place.id(), part.offset(), room);
+                    read = place.shard().readWithin(place.id(), part.offset(), room, query.isolation());
                 } else {
-                    read = place.shard().readInMemory(place.id(), part.offset(), room, MAX_LOOP_BYTES - bytes);
+                    read = place.shard()
+                            .readInMemory(place.id(), part.offset(), room, MAX_LOOP_BYTES - bytes, query.isolation());
                     if (read == null || read.withheldBytes() > 0) {
                         return null;
                     }
@@ -292,10 +293,11 @@ public final class FetchSession {
                     return new FetchResult(List.of(), read.withheldBytes());
                 }
                 if (bytes == 0 && read.withheldBytes() > 0) {
-                    read = place.shard().read(place.id(), part.offset(), read.withheldBytes());
+                    read = place.shard().read(place.id(), part.offset(), read.withheldBytes(), query.isolation());
                 }
                 bytes += read.batches().remaining();
-                answers.add(new FetchAnswer.Records(i, read.status(), trimmed(read.batches()), read.nextOffset()));
+                answers.add(new FetchAnswer.Records(
+                        i, read.status(), trimmed(read.batches()), read.nextOffset(), read.aborted()));
             } catch (FaultException e) {
                 if (!mayBlock) {
                     return null;

@@ -4,6 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.OffsetAtTime;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.EpochStart;
@@ -85,13 +86,21 @@ public final class Fetches {
         return waiting.size();
     }
 
-    /** Finds the offset of a start point. Faults: those of {@link Partitions}, OFFSET_OUT_OF_RANGE, CORRUPT. */
+    /** As the other method, for a reader of committed records. */
     public FoundOffset find(Caller caller, Place place, StartPoint point) {
+        return find(caller, place, point, Isolation.COMMITTED);
+    }
+
+    /** Finds the offset of a start point. Faults: those of {@link Partitions}, OFFSET_OUT_OF_RANGE, CORRUPT. */
+    public FoundOffset find(Caller caller, Place place, StartPoint point, Isolation isolation) {
         PartitionStatus status = place.status();
         if (point instanceof StartPoint.AtTime || point instanceof StartPoint.AtLargestTime) {
             long time = point instanceof StartPoint.AtTime at ? at.timestampMillis() : status.maxTimestamp();
             OffsetAtTime found = place.shard().offsetAtTime(place.id(), time);
-            return new FoundOffset(found.offset(), found.timestampMillis(), found.leaderEpoch(), status);
+            long end = isolation.end(status);
+            return end < status.logEnd() && found.offset() >= end
+                    ? new FoundOffset(end, -1, -1, status)
+                    : new FoundOffset(found.offset(), found.timestampMillis(), found.leaderEpoch(), status);
         }
         if (point instanceof StartPoint.AtOffset at) {
             if (at.offset() < status.logStart() || at.offset() > status.logEnd()) {
@@ -100,7 +109,7 @@ public final class Fetches {
             return at(place, at.offset(), status);
         }
         long offset =
-                point instanceof StartPoint.AtStart ? place.shard().starts().first(place.id()) : status.logEnd();
+                point instanceof StartPoint.AtStart ? place.shard().starts().first(place.id()) : isolation.end(status);
         return at(place, offset, status);
     }
 

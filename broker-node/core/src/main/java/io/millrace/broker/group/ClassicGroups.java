@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -194,9 +195,24 @@ public record ClassicGroups(
      */
     public void store(
             Opened group, int shard, long generation, List<ShardCommand.StoredPosition> stored, long deadlineNanos) {
+        store(group, shard, generation, stored, command -> command, deadlineNanos);
+    }
+
+    /** As the other method, with commands that wrap the positions, such as those of a transaction. */
+    public void store(
+            Opened group,
+            int shard,
+            long generation,
+            List<ShardCommand.StoredPosition> stored,
+            Function<ShardCommand.StorePositions, ShardCommand<?>> wrap,
+            long deadlineNanos) {
         for (List<ShardCommand.StoredPosition> some : entries(stored)) {
             try {
-                execute(group, shard, new ShardCommand.StorePositions(group.id(), generation, some), deadlineNanos);
+                execute(
+                        group,
+                        shard,
+                        wrap.apply(new ShardCommand.StorePositions(group.id(), generation, some)),
+                        deadlineNanos);
             } finally {
                 if (group.isDeleted()) {
                     // The deletion may have passed this shard before the positions were written.
@@ -252,13 +268,31 @@ public record ClassicGroups(
                         execute(group, shard, new ShardCommand.DropPositions(group.id(), some), deadlineNanos)));
     }
 
-    /** As the other method, by name; returns none if the group does not exist. Faults: also those of its home shard. */
+    /**
+     * As the other method, by name; returns none if the group does not exist. Faults: also those of its home shard.
+     *
+     * @param isStable whether a former leader must not answer. It may lack the offsets of a transaction
+     */
     public List<PositionStanding> positions(
-            Caller caller, String name, Collection<Integer> shards, long deadlineNanos) {
+            Caller caller, String name, Collection<Integer> shards, boolean isStable, long deadlineNanos) {
         check(caller, Operation.DESCRIBE, name);
         QualifiedName qualified = caller.qualify(name);
-        Group group = partitions.shard(partitions.home(qualified)).groups().get(qualified.key());
-        return group == null ? List.of() : positions(group.id(), shards, deadlineNanos);
+        Shard home = partitions.shard(partitions.home(qualified));
+        boolean confirms = isStable && partitions.image().formats() >= Formats.THIRD;
+        if (confirms) {
+            Waiting.await(
+                    home.execute(new ShardCommand.ReadBarrier(), deadlineNanos),
+                    GroupName.resource(name),
+                    deadlineNanos,
+                    nanos);
+        }
+        Group group = home.groups().get(qualified.key());
+        if (group == null) {
+            return List.of();
+        }
+        return confirms
+                ? collect(group.id(), positions.confirmed(shards, group.id(), deadlineNanos), deadlineNanos)
+                : positions(group.id(), shards, deadlineNanos);
     }
 
     /**
@@ -267,9 +301,13 @@ public record ClassicGroups(
      * @throws io.millrace.error.FaultException the fault of a leader that does not answer
      */
     public List<PositionStanding> positions(UUID group, Collection<Integer> shards, long deadlineNanos) {
+        return collect(group, positions.all(shards, group, deadlineNanos), deadlineNanos);
+    }
+
+    private List<PositionStanding> collect(
+            UUID group, Map<Integer, CompletableFuture<List<PositionStanding>>> reads, long deadlineNanos) {
         List<PositionStanding> all = new ArrayList<>();
-        for (CompletableFuture<List<PositionStanding>> one :
-                positions.all(shards, group, deadlineNanos).values()) {
+        for (CompletableFuture<List<PositionStanding>> one : reads.values()) {
             all.addAll(Waiting.await(one, GroupName.resource(group.toString()), deadlineNanos, nanos));
         }
         return all;

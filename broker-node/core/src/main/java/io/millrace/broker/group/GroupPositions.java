@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -94,9 +95,20 @@ record GroupPositions(PositionCalls calls, Executor executor, LongSupplier nanos
     /** Requests all positions of the group in several shards at the same time. Returns at once. */
     Map<Integer, CompletableFuture<List<PositionStanding>>> all(
             Collection<Integer> shards, UUID group, long deadlineNanos) {
+        return each(shards, shard -> all(shard, group, deadlineNanos));
+    }
+
+    /** As {@link #all(Collection, UUID, long)}, from leaders that confirm their leadership first. */
+    Map<Integer, CompletableFuture<List<PositionStanding>>> confirmed(
+            Collection<Integer> shards, UUID group, long deadlineNanos) {
+        return each(shards, shard -> calls.confirmed(shard, group, deadlineNanos));
+    }
+
+    private Map<Integer, CompletableFuture<List<PositionStanding>>> each(
+            Collection<Integer> shards, IntFunction<List<PositionStanding>> read) {
         Map<Integer, CompletableFuture<List<PositionStanding>>> asked = new LinkedHashMap<>();
         for (int shard : shards) {
-            asked.put(shard, CompletableFuture.supplyAsync(() -> all(shard, group, deadlineNanos), executor));
+            asked.put(shard, CompletableFuture.supplyAsync(() -> read.apply(shard), executor));
         }
         return asked;
     }

@@ -58,6 +58,15 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
         return sent.stream().map(Supplier::get).toList();
     }
 
+    /** Confirms that this broker leads a shard, so that its next read is up to date. Needs formats 3. */
+    void awaitBarrier(int shard, long deadlineNanos) {
+        Waiting.await(
+                partitions.shard(shard).execute(new ShardCommand.ReadBarrier(), deadlineNanos),
+                "shard/" + shard,
+                deadlineNanos,
+                nanos);
+    }
+
     private static PositionStanding standing(Shard shard, GroupStanding one) {
         PartitionStatus partition = one.partition();
         long nowMillis = TimeUnit.MICROSECONDS.toMillis(shard.date(TimeUnit.MILLISECONDS.toMicros(shard.nowMillis())));
@@ -79,7 +88,10 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
 
     private static PositionStanding.Commit commit(Position position) {
         return new PositionStanding.Commit(
-                position.leaderEpoch(), position.metadata(), position.origin() != Position.Origin.INITIAL);
+                position.leaderEpoch(),
+                position.metadata(),
+                position.origin() != Position.Origin.INITIAL,
+                !position.pending().isEmpty());
     }
 
     private static Supplier<PositionStanding> attempt(PositionOrder order, Supplier<Supplier<PositionStanding>> send) {
@@ -168,7 +180,7 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
     private long offset(Place place, PositionOrder order) {
         return switch (order.start()) {
             case AT_START -> place.shard().starts().first(place.id());
-            case AT_END -> place.status().logEnd();
+            case AT_END -> place.status().lastStableOffset();
             case AT_TIME ->
                 fetches.find(Caller.BROKER, place, new Fetches.StartPoint.AtTime(order.value()))
                         .offset();

@@ -30,14 +30,24 @@ final class PositionCalls {
         this.leaders = leaders;
         this.led = led;
         this.faults = new FaultCodec(leaders.self());
-        leaders.handlers()
-                .register(
-                        PeerServiceGrpc.getPositionsMethod(),
-                        (request, deadline) -> encode(led.answer(
-                                request.getShard(),
-                                IdBytes.requested(request.getGroupId()),
-                                orders(request),
-                                deadline)));
+        leaders.handlers().register(PeerServiceGrpc.getPositionsMethod(), this::handle);
+    }
+
+    private PositionsResponse handle(PositionsRequest request, long deadlineNanos) {
+        if (request.getBarrier()) {
+            led.awaitBarrier(request.getShard(), deadlineNanos);
+        }
+        return encode(led.answer(
+                request.getShard(), IdBytes.requested(request.getGroupId()), orders(request), deadlineNanos));
+    }
+
+    /** Returns all positions of a group in a shard, from a leader that has confirmed its leadership. */
+    List<PositionStanding> confirmed(int shard, UUID group, long deadlineNanos) {
+        return decode(leaders.call(
+                shard,
+                leaders.failover(deadlineNanos).withShortAttempts(),
+                PeerServiceGrpc.getPositionsMethod(),
+                encode(shard, group, List.of()).toBuilder().setBarrier(true).build()));
     }
 
     /** Runs {@link LedPositions#answer} at the leader of the shard. */
@@ -124,6 +134,7 @@ final class PositionCalls {
                         .setLeaderEpoch(one.commit().leaderEpoch())
                         .setMetadata(one.commit().metadata())
                         .setCommitted(one.commit().isCommitted())
+                        .setPending(one.commit().isPending())
                         .build();
     }
 
@@ -144,7 +155,7 @@ final class PositionCalls {
                                 one.getChangedAtMicros(),
                                 PositionStanding.NOT_TOLD,
                                 new PositionStanding.Commit(
-                                        one.getLeaderEpoch(), one.getMetadata(), one.getCommitted())))
+                                        one.getLeaderEpoch(), one.getMetadata(), one.getCommitted(), one.getPending())))
                 .toList();
     }
 

@@ -26,6 +26,7 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PositionMove;
+import io.millrace.replication.state.TransactionTag;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.List;
@@ -136,9 +137,22 @@ public record Appends(
 
     /** As {@link #append(Received, long)}, in the order of a connection. Does not block. */
     public CompletableFuture<Appended> append(AppendOrder order, Received received, long deadlineNanos) {
+        return append(order, received, null, deadlineNanos);
+    }
+
+    /**
+     * As {@link #append(AppendOrder, Received, long)}, in a transaction. Later batches of the connection wait for this one.
+     *
+     * @param transaction completes when the partition is a participant; null: the batch must not be transactional
+     */
+    public CompletableFuture<Appended> append(
+            AppendOrder order,
+            Received received,
+            @Nullable CompletableFuture<TransactionTag> transaction,
+            long deadlineNanos) {
         Function<NewBatch, CompletableFuture<Appended>> write = writer(received, deadlineNanos);
         CompletableFuture<Appended> result = new CompletableFuture<>();
-        order.add(() -> checkedAsync(received, deadlineNanos)
+        order.add(() -> tagged(checkedAsync(received, transaction != null, deadlineNanos), transaction)
                 .thenAccept(checked -> forward(write.apply(checked), result))
                 .whenComplete((nothing, failure) -> {
                     if (failure != null) {
@@ -146,6 +160,11 @@ public record Appends(
                     }
                 }));
         return result;
+    }
+
+    private static CompletableFuture<NewBatch> tagged(
+            CompletableFuture<NewBatch> batch, @Nullable CompletableFuture<TransactionTag> transaction) {
+        return transaction == null ? batch : batch.thenCombine(transaction, NewBatch::in);
     }
 
     private static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
@@ -217,7 +236,7 @@ public record Appends(
     private NewBatch checked(Received received) {
         try {
             TopicConfig config = topics.effectiveConfig(received.place().topic());
-            BatchHeader header = checkHeader(received, config);
+            BatchHeader header = checkHeader(received, config, false);
             return Decompression.streamed(received.batch(), limits -> checkRecords(received, config, header, limits));
         } catch (InvalidBatchException e) {
             throw refusal(e, received);
@@ -225,10 +244,10 @@ public record Appends(
     }
 
     /** Validates a batch, on another thread unless that is cheap. Never throws. */
-    private CompletableFuture<NewBatch> checkedAsync(Received received, long deadlineNanos) {
+    private CompletableFuture<NewBatch> checkedAsync(Received received, boolean isInTransaction, long deadlineNanos) {
         try {
             TopicConfig config = topics.effectiveConfig(received.place().topic());
-            BatchHeader header = checkHeader(received, config);
+            BatchHeader header = checkHeader(received, config, isInTransaction);
             if (ValidationThreads.isCheap(header)) {
                 return CompletableFuture.completedFuture(checkRecords(received, config, header, DecodeLimits.DEFAULT));
             }
@@ -247,7 +266,7 @@ public record Appends(
     }
 
     /** Checks everything that does not need the records. */
-    private BatchHeader checkHeader(Received received, TopicConfig config) {
+    private BatchHeader checkHeader(Received received, TopicConfig config, boolean isInTransaction) {
         Place place = received.place();
         ByteBuffer batch = received.batch();
         int maxBytes = batchLimits.maxBytes(place.topic(), config, partitions.image());
@@ -265,7 +284,21 @@ public record Appends(
         if (full != null) {
             throw full.asException();
         }
-        return BatchValidator.verifyProduced(batch, maxBytes);
+        BatchHeader header = BatchValidator.verifyProduced(batch, maxBytes);
+        if (header.isTransactional() != isInTransaction) {
+            throw new InvalidBatchException(
+                    ErrorCode.INVALID_BATCH,
+                    isInTransaction
+                            ? "The request has a transactional id, but the batch is not transactional"
+                            : "The batch is transactional, but the request has no transactional id");
+        }
+        if (isInTransaction && config.idWindowMillis() != 0) {
+            throw new InvalidBatchException(
+                    ErrorCode.INVALID_BATCH,
+                    "A topic that deduplicates by message id accepts no transactions, because an aborted record would"
+                            + " suppress its retry. Use another topic");
+        }
+        return header;
     }
 
     /** Validates the records, and gives the header the timestamp that searches by time rely on. */

@@ -65,7 +65,7 @@ record FeedStatus(
     private boolean hasUnread() {
         try {
             PartitionStatus status = place.shard().partition(place.id());
-            return isRewinding || (status != null && scan.cursor() < status.logEnd());
+            return isRewinding || (status != null && scan.cursor() < status.backlogEnd());
         } catch (FaultException e) {
             return true; // the shard is unavailable, so the end of its log is unknown
         }

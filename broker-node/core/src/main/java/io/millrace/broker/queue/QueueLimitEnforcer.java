@@ -160,7 +160,14 @@ final class QueueLimitEnforcer {
         }
         // Use one status for both the number of unread records and whether there are any: the queue is notified of new
         // records a moment later.
-        long unread = status.logEnd() - scan.cursor();
+        long unread = Math.max(0, status.backlogEnd() - scan.cursor());
+        if (scan.cursor() < status.markersEnd() && unread > 0) {
+            // Only the offsets after the last marker are certain to be messages. The others count once they are read.
+            unread = Math.max(0, status.backlogEnd() - status.markersEnd());
+            if (!isReadAhead) {
+                return;
+            }
+        }
         long surplus = backlog.untouched() + unread - limits.length(status.records(), status.bytes());
         // Unread records may be less urgent than the urgent ones in memory.
         retire(Cause.TOO_MANY, backlog.shorten(surplus, unread == 0 || isReadAhead));

@@ -142,6 +142,10 @@ record Comparison(Function<UUID, String> topicName) {
         if (appended.size() > 1) {
             return "The replicas have different offset ranges.";
         }
+        if (held.values().stream()
+                .anyMatch(each -> each.stored() != null && each.stored().getWrongStableOffset())) {
+            return "The last stable offset of a replica does not match its open transactions.";
+        }
         // A replica whose checksum begins at another offset cannot be compared.
         Map<Long, Long> checksums = new HashMap<>();
         for (Held each : held.values()) {

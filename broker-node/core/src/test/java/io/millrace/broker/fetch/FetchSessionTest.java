@@ -20,6 +20,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.local.LocalReplicatedLog;
@@ -178,7 +179,9 @@ final class FetchSessionTest {
     private CompletableFuture<FetchResult> fetch(long offset, FetchQuery.@Nullable Fence fence) {
         FetchQuery.Part part = new FetchQuery.Part(null, "t", 0, offset, MAX_BYTES, fence);
         FetchSession session = fetches.open(
-                Caller.BROKER, new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1)), loop::add);
+                Caller.BROKER,
+                new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED),
+                loop::add);
         CompletableFuture<FetchSession> readable = new CompletableFuture<>();
         session.start(() -> readable.complete(session));
         return readable.thenCompose(same -> same.read(MAX_BYTES, result -> result));
@@ -217,7 +220,8 @@ final class FetchSessionTest {
         List<FetchQuery.Part> parts = IntStream.range(0, PARTITIONS)
                 .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
                 .toList();
-        FetchSession session = fetches.open(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0), loop::add);
+        FetchSession session =
+                fetches.open(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED), loop::add);
 
         List<FetchAnswer> answers = join(onReader(session.read(Integer.MAX_VALUE, result -> result)))
                 .answers();

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.replication.Isolation;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
@@ -36,7 +37,10 @@ final class FetchesTest {
 
     private static FetchSession open(Fetches fetches) {
         FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, null);
-        return fetches.open(Caller.BROKER, new FetchQuery(List.of(part), 1, 100, 1_000_000_000), Runnable::run);
+        return fetches.open(
+                Caller.BROKER,
+                new FetchQuery(List.of(part), 1, 100, 1_000_000_000, Isolation.COMMITTED),
+                Runnable::run);
     }
 
     @AfterEach
@@ -56,7 +60,7 @@ final class FetchesTest {
         FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, null);
         List<FetchQuery.Part> parts = Collections.nCopies(FetchSession.MAX_LOOP_PARTS + 1, part);
         fetches()
-                .open(Caller.BROKER, new FetchQuery(parts, 1, 100, 1_000_000_000), Runnable::run)
+                .open(Caller.BROKER, new FetchQuery(parts, 1, 100, 1_000_000_000, Isolation.COMMITTED), Runnable::run)
                 .start(readable::incrementAndGet);
         assertThat(readable).hasValue(0);
         assertThat(handedOver).hasSize(1);

@@ -16,13 +16,14 @@ public final class ApiVersions {
      */
     public static CompletableFuture<ApiVersionsResponseData> answer(Apis apis, short error) {
         ApiVersionCollection versions = new ApiVersionCollection();
-        for (Api api : apis.all()) {
+        int formats = apis.formats();
+        for (Api api : apis.served(formats).values()) {
             versions.add(new ApiVersion()
                     .setApiKey(api.key())
                     .setMinVersion(api.lowest())
                     .setMaxVersion(api.highest()));
         }
         return CompletableFuture.completedFuture(
-                Features.addTo(new ApiVersionsResponseData().setErrorCode(error).setApiKeys(versions)));
+                Features.addTo(new ApiVersionsResponseData().setErrorCode(error).setApiKeys(versions), formats));
     }
 }

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * A cluster whose upgrade is not finalised does not announce them.
  */
 public final class Apis {
-    /** ConsumerGroupHeartbeat and ConsumerGroupDescribe. */
-    private static final Set<Integer> NEED_THIRD_FORMATS = Set.of(68, 69);
+    /** The APIs of transactions, and of the consumer group protocol. */
+    private static final Set<Integer> NEED_THIRD_FORMATS = Set.of(24, 25, 26, 28, 61, 65, 66, 68, 69);
 
     private final KafkaCore core;
     private final Map<Short, Api> byKey;
@@ -95,8 +95,8 @@ public final class Apis {
         return served(core.image().formats()).get(key);
     }
 
-    Iterable<Api> all() {
-        return served(core.image().formats()).values();
+    int formats() {
+        return core.image().formats();
     }
 
     /** Returns the APIs by key that a cluster with these formats serves. */

@@ -104,7 +104,8 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                 hasError || request.minBytes() <= 0
                         ? 0
                         : TimeUnit.MILLISECONDS.toNanos(Math.min(
-                                request.maxWaitMs(), core.requestTimeout().toMillis())));
+                                request.maxWaitMs(), core.requestTimeout().toMillis())),
+                KafkaRecords.isolation(request.isolationLevel()));
         return waited(call, query)
                 .thenCompose(session ->
                         read(call, session, maxBytes, result -> response(call, all, read, result, maxBytes)));
@@ -225,6 +226,11 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
             data.setErrorCode(ErrorTable.code(failed.fault().code(), ErrorTable.Family.READ, byId));
         } else if (answer instanceof FetchAnswer.Records records) {
             fill(data, records.status());
+            records.aborted()
+                    .forEach(one -> data.abortedTransactions()
+                            .add(new FetchResponseData.AbortedTransaction()
+                                    .setProducerId(one.producerId())
+                                    .setFirstOffset(one.firstOffset())));
             long offset = wanted.offset();
             boolean isGap = !records.batches().hasRemaining() && records.nextOffset() > offset;
             if (isGap) {

@@ -3,6 +3,8 @@ package io.millrace.kafka.api;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
@@ -14,9 +16,10 @@ import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 
-/** Returns the broker that leads the home shard of a group. Writes nothing. */
+/** Returns the broker that leads the home shard of a group or a transactional id. Writes nothing. */
 record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorRequestData> {
     private static final byte GROUP = 0;
+    private static final byte TRANSACTION = 1;
     private static final int FIRST_WITH_MANY_KEYS = 4;
 
     @Override
@@ -28,7 +31,7 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
     }
 
     private Set<Integer> homes(FindCoordinatorRequestData request, Call call) {
-        if (request.keyType() != GROUP || core.image().slots().isEmpty()) {
+        if (!isKnown(request.keyType()) || core.image().slots().isEmpty()) {
             return Set.of();
         }
         List<String> groups =
@@ -62,12 +65,23 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
                 .setNodeId(KafkaCore.NONE)
                 .setHost("")
                 .setPort(KafkaCore.NONE);
-        if (type != GROUP) {
-            // A retriable code would make clients retry forever.
-            return found.setErrorCode(KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-                    .setErrorMessage("This broker does not support transactions.");
+        if (!isKnown(type)) {
+            return found.setErrorCode(KafkaError.INVALID_REQUEST)
+                    .setErrorMessage("This broker has no coordinator of type " + type + ".");
         }
-        if (!call.caller().mayOrReport(Operation.DESCRIBE, Resource.group(key))) {
+        if (type == TRANSACTION) {
+            try {
+                call.caller().check(Operation.DESCRIBE, Resource.transaction(key));
+                Formats.require(Formats.THIRD, core.image(), "A transaction");
+            } catch (FaultException e) {
+                // With any other code, some clients would retry forever.
+                return found.setErrorCode(KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+                        .setErrorMessage(
+                                e.fault().code() == ErrorCode.NOT_AUTHORIZED
+                                        ? "The user is not authorized to describe this transactional id."
+                                        : e.fault().message());
+            }
+        } else if (!call.caller().mayOrReport(Operation.DESCRIBE, Resource.group(key))) {
             return found.setErrorCode(KafkaError.GROUP_AUTHORIZATION_FAILED)
                     .setErrorMessage("The user is not authorized to describe this group.");
         }
@@ -80,8 +94,11 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
         BrokerEntry.Listener address = leader == KafkaCore.NONE ? null : core.address(leader);
         return address == null
                 ? found.setErrorCode(KafkaError.COORDINATOR_NOT_AVAILABLE)
-                        .setErrorMessage(
-                                "The group coordinator is not available, because the group's shard has no leader.")
+                        .setErrorMessage("The coordinator is not available, because its shard has no leader.")
                 : found.setNodeId(leader).setHost(address.host()).setPort(address.port());
+    }
+
+    private static boolean isKnown(byte type) {
+        return type == GROUP || type == TRANSACTION;
     }
 }

@@ -7,8 +7,10 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
+import io.millrace.replication.Isolation;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +42,7 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
     @Override
     public CompletableFuture<ListOffsetsResponseData> answer(ListOffsetsRequestData request, Call call) {
         long deadline = core.deadline(request.timeoutMs());
+        Isolation isolation = KafkaRecords.isolation(request.isolationLevel());
         boolean hasSearch = request.topics().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .anyMatch(partition -> isSearch(partition.timestamp()));
@@ -55,7 +58,7 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
                             .add(
                                     isRepeated
                                             ? none(wanted).setErrorCode(KafkaError.INVALID_REQUEST)
-                                            : find(call, topic.name(), wanted, deadline));
+                                            : find(call, topic.name(), wanted, isolation, deadline));
                 }
                 response.topics().add(found);
             }
@@ -85,7 +88,8 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
                 .setLeaderEpoch(KafkaCore.NONE);
     }
 
-    private ListOffsetsPartitionResponse find(Call call, String topic, ListOffsetsPartition wanted, long deadline) {
+    private ListOffsetsPartitionResponse find(
+            Call call, String topic, ListOffsetsPartition wanted, Isolation isolation, long deadline) {
         ListOffsetsPartitionResponse response = none(wanted);
         if (topic.length() > TopicName.MAX_LENGTH) {
             return response.setErrorCode(KafkaError.UNKNOWN_TOPIC_OR_PARTITION);
@@ -104,7 +108,7 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
         }
         try {
             Place place = core.core().partitions().place(call.caller(), null, topic, wanted.partitionIndex());
-            FoundOffset found = core.core().fetches().find(call.caller(), place, point(time));
+            FoundOffset found = core.core().fetches().find(call.caller(), place, point(time), isolation);
             boolean isNone = isSearch(time) && found.timestampMillis() < 0;
             return isNone
                     ? response // not the end: Java's offsetsForTimes treats any offset as that of a record

@@ -1,6 +1,8 @@
 package io.millrace.kafka.api;
 
 import com.google.common.primitives.Longs;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
@@ -12,6 +14,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.call.DisconnectException;
+import io.millrace.kafka.api.call.ProduceTransaction;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
@@ -62,17 +65,22 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
 
     @Override
     public CompletableFuture<@Nullable ApiMessage> answer(ProduceRequestData request, Call call) {
-        short refusal = refusal(request, call.version());
+        short refusal = refusal(request, call);
+        ProduceTransaction transaction =
+                request.transactionalId() == null ? null : new ProduceTransaction(call, request.transactionalId());
         long deadline = core.deadline(request.timeoutMs());
         List<Part> parts = new ArrayList<>();
         AtomicInteger messages = new AtomicInteger();
         for (TopicProduceData topic : request.topicData()) {
             for (PartitionProduceData data : topic.partitionData()) {
                 CompletableFuture<PartitionProduceResponse> result = refusal == KafkaError.NONE
-                        ? append(call, topic, data, deadline)
+                        ? append(call, topic, data, transaction, deadline)
                         : CompletableFuture.completedFuture(failed(data.index(), refusal, null));
                 parts.add(new Part(topic, data.index(), result.thenApply(done -> limitMessage(done, messages))));
             }
+        }
+        if (transaction != null) {
+            transaction.confirm(core.core().transactions());
         }
         return CompletableFuture.allOf(parts.stream().map(Part::result).toArray(CompletableFuture[]::new))
                 .thenApply(done -> request.acks() == 0 ? noResponse(parts) : response(parts, call));
@@ -100,18 +108,23 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
         return null;
     }
 
-    private static short refusal(ProduceRequestData request, short version) {
-        if (version < FIRST_WITH_BATCHES) {
+    private static short refusal(ProduceRequestData request, Call call) {
+        if (call.version() < FIRST_WITH_BATCHES) {
             return KafkaError.UNSUPPORTED_FOR_MESSAGE_FORMAT;
         }
-        if (request.transactionalId() != null) {
+        if (request.transactionalId() != null
+                && !call.caller().mayOrReport(Operation.WRITE, Resource.transaction(request.transactionalId()))) {
             return KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
         }
         return request.acks() < -1 || request.acks() > 1 ? KafkaError.INVALID_REQUIRED_ACKS : KafkaError.NONE;
     }
 
     private CompletableFuture<PartitionProduceResponse> append(
-            Call call, TopicProduceData topic, PartitionProduceData data, long deadline) {
+            Call call,
+            TopicProduceData topic,
+            PartitionProduceData data,
+            @Nullable ProduceTransaction transaction,
+            long deadline) {
         ByteBuffer batch = KafkaRecords.bytes(data.records());
         if (batch == null || !isOneBatch(batch)) {
             return CompletableFuture.completedFuture(failed(
@@ -142,15 +155,20 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                         "The batch is " + batch.remaining() + " bytes, which exceeds the topic's limit of " + maxBytes
                                 + " (max.message.bytes). Send smaller batches, or raise the limit."));
             }
+            boolean anyFirstSequence = isFirst && (transaction == null || !transaction.restartsSequences());
             return core.core()
                     .appends()
                     .append(
                             call.appendOrder(),
-                            new Received(place, batch, NewBatch.ANY_END, isFirst, timestamps(place.topic())),
+                            new Received(place, batch, NewBatch.ANY_END, anyFirstSequence, timestamps(place.topic())),
+                            transaction == null ? null : transaction.add(place, header),
                             deadline)
                     .handle((appended, failure) -> {
                         if (failure != null) {
-                            return failed(data.index(), failure, id != null);
+                            PartitionProduceResponse refused = failed(data.index(), failure, id != null);
+                            return transaction == null || transaction.error() == KafkaError.NONE
+                                    ? refused
+                                    : refused.setErrorCode(transaction.error());
                         }
                         if (header.isIdempotent()) {
                             call.unstored().stored(name, data.index(), header);

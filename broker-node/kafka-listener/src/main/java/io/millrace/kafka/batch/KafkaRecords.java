@@ -1,5 +1,6 @@
 package io.millrace.kafka.batch;
 
+import io.millrace.replication.Isolation;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.BaseRecords;
@@ -51,5 +52,10 @@ public final class KafkaRecords {
                 false,
                 false);
         return batch.flip();
+    }
+
+    /** Returns the isolation for the field {@code isolation_level} of a request. */
+    public static Isolation isolation(byte level) {
+        return level == 0 ? Isolation.STORED : Isolation.STORED_STABLE;
     }
 }

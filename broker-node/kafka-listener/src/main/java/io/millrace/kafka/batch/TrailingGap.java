@@ -1,6 +1,7 @@
 package io.millrace.kafka.batch;
 
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.ReadBatches;
 import java.nio.ByteBuffer;
 import java.util.function.IntPredicate;
@@ -33,11 +34,13 @@ public final class TrailingGap {
         if (stored < 0) {
             return KafkaRecords.of(gap);
         }
-        int bytes = place.shard().readWithin(place.id(), stored, 0).withheldBytes();
+        int bytes = place.shard()
+                .readWithin(place.id(), stored, 0, Isolation.STORED)
+                .withheldBytes();
         if (stored >= first || !reserves.test(2 * bytes + gap.remaining())) {
             return KafkaRecords.none(); // the client repeats its request
         }
-        ReadBatches read = place.shard().readWithin(place.id(), stored, bytes);
+        ReadBatches read = place.shard().readWithin(place.id(), stored, bytes, Isolation.STORED);
         if (read.nextOffset() > first) {
             return KafkaRecords.none(); // a compaction has changed the partition meanwhile
         }

@@ -52,6 +52,16 @@ public final class ErrorTable {
             case INVALID_BATCH, BATCH_EXPANDS_TOO_FAR -> KafkaError.INVALID_RECORD;
             case OUT_OF_ORDER_SEQUENCE, SESSION_EXPIRED -> KafkaError.OUT_OF_ORDER_SEQUENCE;
             case PRODUCER_FENCED -> KafkaError.INVALID_PRODUCER_EPOCH;
+            case TRANSACTION_NOT_READY ->
+                switch (family) {
+                    case PRODUCE -> KafkaError.NOT_ENOUGH_REPLICAS;
+                    case GROUP -> KafkaError.COORDINATOR_LOAD_IN_PROGRESS;
+                    case READ, ADMIN -> KafkaError.UNKNOWN_SERVER_ERROR;
+                };
+            case INVALID_TRANSACTION_STATE ->
+                family == Family.READ ? KafkaError.UNKNOWN_SERVER_ERROR : KafkaError.INVALID_TXN_STATE;
+            case TRANSACTION_LIMIT_EXCEEDED ->
+                family == Family.READ ? KafkaError.UNKNOWN_SERVER_ERROR : KafkaError.POLICY_VIOLATION;
             case METADATA_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;
             case INVALID_GROUP_NAME -> KafkaError.INVALID_GROUP_ID;
             case FENCED -> KafkaError.ILLEGAL_GENERATION;

@@ -34,7 +34,11 @@ final class CommitQueue {
     }
 
     private record Commit(
-            int generation, List<StoredPosition> positions, boolean isAlone, CompletableFuture<Void> done) {}
+            int generation,
+            List<StoredPosition> positions,
+            boolean isAlone,
+            Writer writer,
+            CompletableFuture<Void> done) {}
 
     private static final class Lane {
         private final Deque<Commit> waiting = new ArrayDeque<>();
@@ -58,14 +62,22 @@ final class CommitQueue {
 
     /** Writes positions. The future completes on the coordinator's thread, or fails with the fault of the write. */
     CompletableFuture<Void> add(int shard, int generation, List<StoredPosition> positions) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
+        return add(shard, new Commit(generation, positions, false, writer, new CompletableFuture<>()));
+    }
+
+    /** As the other method, in a write of its own. */
+    CompletableFuture<Void> add(int shard, int generation, List<StoredPosition> positions, Writer own) {
+        return add(shard, new Commit(generation, positions, true, own, new CompletableFuture<>()));
+    }
+
+    private CompletableFuture<Void> add(int shard, Commit commit) {
         if (lanes.isEmpty()) {
             drained = new CompletableFuture<>();
         }
         Lane lane = lanes.computeIfAbsent(shard, id -> new Lane());
-        lane.waiting.add(new Commit(generation, positions, false, done));
+        lane.waiting.add(commit);
         writeNext(shard, lane);
-        return done;
+        return commit.done();
     }
 
     private void writeNext(int shard, Lane lane) {
@@ -90,7 +102,7 @@ final class CommitQueue {
         thread.offload(
                 blocking,
                 () -> {
-                    writer.write(shard, first.generation(), List.copyOf(positions.values()));
+                    first.writer().write(shard, first.generation(), List.copyOf(positions.values()));
                     return true;
                 },
                 (written, failure) -> {
@@ -109,7 +121,7 @@ final class CommitQueue {
             // One of the commits is the reason: write each alone.
             for (int i = together.size() - 1; i >= 0; i--) {
                 Commit one = together.get(i);
-                lane.waiting.addFirst(new Commit(one.generation(), one.positions(), true, one.done()));
+                lane.waiting.addFirst(new Commit(one.generation(), one.positions(), true, one.writer(), one.done()));
             }
             return;
         }

@@ -419,4 +419,16 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
                             : CompletableFuture.failedFuture(fault.asException());
                 });
     }
+
+    /** Stores the offsets of a transaction. Returns the error; 0: none. */
+    public CompletableFuture<Short> commit(Caller caller, String name, TransactionalCommit commit) {
+        return with(
+                caller,
+                Operation.READ,
+                name,
+                commit.generation() < 0,
+                group -> group == null
+                        ? CompletableFuture.completedFuture(KafkaError.ILLEGAL_GENERATION)
+                        : commit.run(group, groups, thread));
+    }
 }

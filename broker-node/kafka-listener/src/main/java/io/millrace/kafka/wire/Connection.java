@@ -11,6 +11,7 @@ import io.millrace.kafka.api.ApiVersions;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.call.DisconnectException;
+import io.millrace.kafka.api.call.LastTransaction;
 import io.millrace.kafka.api.call.SeenGaps;
 import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.fault.KafkaError;
@@ -98,12 +99,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.unstored = new UnstoredBatches(services.unstoredBatches());
         AppendOrder appends = new AppendOrder();
         SeenGaps gaps = new SeenGaps();
+        LastTransaction transaction = new LastTransaction();
         this.context = new Exchange.Context(
                 services.admission(),
                 this::onLoop,
                 services.workers(),
-                (version, client, held) ->
-                        new Call(version, client, login, unstored, appends, gaps, channel.eventLoop(), held),
+                (version, client, held) -> new Call(
+                        version, client, login, unstored, appends, gaps, transaction, channel.eventLoop(), held),
                 this::disconnect);
     }
 

@@ -46,6 +46,10 @@ public record Resource(Kind kind, String name) {
         return new Resource(Kind.QUEUE, name);
     }
 
+    public static Resource transaction(String id) {
+        return new Resource(Kind.TRANSACTION, id);
+    }
+
     public static Resource namespace(Namespace namespace) {
         return new Resource(Kind.NAMESPACE, namespace.name());
     }

@@ -296,6 +296,7 @@ public record BrokerConfig(
             int partitions,
             int groups,
             Duration producerExpiry,
+            Duration transactionTimeout,
             Duration stallTime) {
         public static final int DEFAULT_BATCH_BYTES = 16 << 20;
 
@@ -318,6 +319,7 @@ public record BrokerConfig(
             Settings.PARTITIONS.check(partitions);
             Settings.GROUPS.check(groups);
             Settings.PRODUCER_EXPIRY.check(producerExpiry);
+            Settings.TRANSACTION_TIMEOUT.check(transactionTimeout);
             Settings.STALL_TIME.check(stallTime);
         }
 

@@ -192,6 +192,7 @@ public final class ConfigLoader {
                         value(Settings.PARTITIONS),
                         value(Settings.GROUPS),
                         value(Settings.PRODUCER_EXPIRY),
+                        value(Settings.TRANSACTION_TIMEOUT),
                         value(Settings.STALL_TIME)),
                 new BrokerConfig.Defaults(
                         valueOr(Settings.DEFAULT_PARTITIONS, 4),

@@ -214,7 +214,16 @@ public final class Settings {
             "7d",
             "How long a partition keeps the state of an idempotent producer after its last write. After"
                     + " that, batches from the producer fail with SESSION_EXPIRED until it opens a new session, and"
-                    + " duplicates of its earlier batches are no longer detected.");
+                    + " duplicates of its earlier batches are no longer detected. Unused transactional ids"
+                    + " expire after the same time.");
+    public static final Setting<Duration> TRANSACTION_TIMEOUT = Setting.duration(
+            "limits.transaction-timeout",
+            Duration.ofSeconds(1),
+            Duration.ofDays(7),
+            "1h",
+            "The longest timeout that a transactional producer may request (transaction.timeout.ms). An open"
+                    + " transaction blocks readers of committed records for up to its timeout. A lower"
+                    + " limits.producer-expiry takes precedence.");
     public static final Setting<Duration> STALL_TIME = Setting.duration(
             "limits.stall-time",
             Duration.ofMillis(100),
@@ -509,6 +518,7 @@ public final class Settings {
             PARTITIONS,
             GROUPS,
             PRODUCER_EXPIRY,
+            TRANSACTION_TIMEOUT,
             STALL_TIME,
             DEFAULT_PARTITIONS,
             DEFAULT_PLACEMENT,

@@ -44,6 +44,7 @@ final class ConfigLoaderTest {
                                 500_000,
                                 100_000,
                                 Duration.ofDays(7),
+                                Duration.ofHours(1),
                                 Duration.ofSeconds(30)),
                         new BrokerConfig.Defaults(4, 1, false, Duration.ofSeconds(30), Duration.ZERO, 0),
                         new BrokerConfig.Kafka(

@@ -44,8 +44,12 @@ import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.transaction.ShardCalls;
+import io.millrace.broker.transaction.TransactionCoordinator;
+import io.millrace.broker.transaction.TransactionStats;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
+import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -74,6 +78,7 @@ public record CoreParts(
     private static final int TOPIC_THREADS = 16;
     private static final int DECLARE_THREADS = 4;
     private static final int MANAGEMENT_THREADS = 8;
+    private static final int TRANSACTION_THREADS = 32;
 
     public static CoreParts build(Host host, ClusterRole role) {
         BrokerConfig config = host.config();
@@ -158,13 +163,14 @@ public record CoreParts(
         new OwnErasures(shards, nanos).register(role.leaders());
         Authentication authentication = Authentication.build(host, shared, passwords, timers);
         NamespaceAdmin namespaces = new NamespaceAdmin(shared, partitions);
+        ProducerIds producerIds = new ProducerIds(shared);
         Core core = new Core(
                 shared,
                 partitions,
                 localShards,
                 namespaces,
                 topics,
-                new ProducerIds(shared),
+                producerIds,
                 appends,
                 plain,
                 new JointRecords(partitions, topics, groups, appends, environment.time(), nanos),
@@ -176,6 +182,7 @@ public record CoreParts(
                         dispatch,
                         new DeadLetters(queues, partitions, loader, plain, nanos),
                         loader),
+                transactions(host, partitions, toShards, producerIds, localShards),
                 admission,
                 new Verification(
                         view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
@@ -189,6 +196,27 @@ public record CoreParts(
                 authentication.unready());
         BrokerMetrics.core(metrics, core, role.own());
         return new CoreParts(core, role.leaders(), replicaCheck, calls, readers, timers);
+    }
+
+    private static TransactionCoordinator transactions(
+            Host host, Partitions partitions, ShardCommands commands, ProducerIds producerIds, LocalShards shards) {
+        StartedParts parts = host.parts();
+        TransactionStats stats = new TransactionStats();
+        stats.publish(host.metrics());
+        ExecutorService sweeper = parts.pool("transaction-sweep", 1);
+        TransactionCoordinator coordinator = new TransactionCoordinator(
+                partitions,
+                new ShardCalls(
+                        partitions,
+                        commands,
+                        producerIds,
+                        parts.pool("transaction-calls", TRANSACTION_THREADS),
+                        host.nanos()),
+                new CoordinatorThread(parts.stateThread("transactions", Time.system()), Time.system(), host.nanos()),
+                host.config().limits(),
+                stats);
+        coordinator.start(shards, sweeper);
+        return coordinator;
     }
 
     /** Advances the shard time after a period in which no broker ran. */

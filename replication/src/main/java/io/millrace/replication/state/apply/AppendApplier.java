@@ -7,12 +7,17 @@ import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Producer;
+import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.codec.FactsCodec;
+import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.IdRows;
+import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ProducerRow;
+import io.millrace.replication.state.transaction.AbortedRanges;
+import io.millrace.replication.state.transaction.Participation;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
@@ -86,9 +91,45 @@ public final class AppendApplier {
             ProducerRow.put(rows, part.partition(), part.producerId(), Producer.after(known, part, timeMicros));
         }
         Partition after = before.after(part);
+        AppendPart.InTransaction transaction = part.transaction();
+        if (transaction != null && part.isMarker()) {
+            after = closeRecords(part, transaction, after);
+        } else if (transaction != null && !transaction.id().isEmpty()) {
+            openRecords(part, transaction);
+        }
         partitions.put(part.partition(), after);
         addToRun(part, place, after.maxTimestamp());
         return new AppendedPart(part.partition(), part.baseOffset(), after.logStart());
+    }
+
+    private void openRecords(AppendPart first, AppendPart.InTransaction transaction) {
+        Participation known = OpenRows.get(rows, first.partition(), first.producerId());
+        if (known.hasRecords()) {
+            throw violation("producer " + first.producerId() + " begins a transaction while another one is open");
+        }
+        TransactionTag tag = new TransactionTag(transaction.id(), transaction.number());
+        OpenRows.put(rows, first.partition(), first.producerId(), known.withRecords(tag, first, timeMicros));
+        OpenRows.addFirstOffset(rows, first.partition(), first.baseOffset());
+    }
+
+    /** Returns the partition with its last stable offset after a marker. */
+    private Partition closeRecords(AppendPart marker, AppendPart.InTransaction transaction, Partition partition) {
+        int handle = marker.partition();
+        Participation known = OpenRows.get(rows, handle, marker.producerId());
+        if (!known.needsMarker(transaction.number())) {
+            throw violation("producer " + marker.producerId() + " has no open records for its marker");
+        }
+        OpenRows.put(rows, handle, marker.producerId(), known.withoutRecords());
+        OpenRows.deleteFirstOffset(rows, handle, known.firstOffset());
+        long stable = OpenRows.lowestFirstOffset(rows, partition, partition.lastStableOffset());
+        if (transaction.aborts()) {
+            AbortedRows.put(
+                    rows,
+                    handle,
+                    new AbortedRanges.Range(marker.producerId(), known.firstOffset(), marker.baseOffset()),
+                    stable);
+        }
+        return partition.withLastStableOffset(stable);
     }
 
     private void remember(AppendPart part, Extent facts) {
@@ -121,9 +162,9 @@ public final class AppendApplier {
                     + context.term() + " corresponds to epoch " + epoch + ", and the previous epoch was "
                     + before.leaderEpoch());
         }
-        if (part.coordinatorEpoch() != 0 || part.isReservedKind()) {
+        if (part.coordinatorEpoch() != 0 || part.isTransactional() != (part.transaction() != null)) {
             throw new UnknownEntryException("entry " + context.raftIndex()
-                    + " contains a transactional batch, which this version does not support");
+                    + " contains a kind of transactional batch that this version does not support");
         }
     }
 

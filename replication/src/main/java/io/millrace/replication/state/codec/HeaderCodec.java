@@ -58,8 +58,15 @@ public final class HeaderCodec {
     }
 
     private static io.millrace.internal.v1.AppendPart encode(AppendPart part) {
-        return io.millrace.internal.v1.AppendPart.newBuilder()
-                .setPartition(part.partition())
+        var out = io.millrace.internal.v1.AppendPart.newBuilder();
+        AppendPart.InTransaction transaction = part.transaction();
+        if (transaction != null) {
+            out.getTransactionBuilder()
+                    .setNumber(transaction.number())
+                    .setId(transaction.id())
+                    .setAborts(transaction.aborts());
+        }
+        return out.setPartition(part.partition())
                 .setBaseOffset(part.baseOffset())
                 .setLastOffsetDelta(part.lastOffsetDelta())
                 .setRecordCount(part.recordCount())
@@ -87,6 +94,7 @@ public final class HeaderCodec {
             throw new UnknownEntryException(
                     "the entry has an invalid batch header for partition " + part.getPartition());
         }
+        var transaction = part.getTransaction();
         return new AppendPart(
                 part.getPartition(),
                 part.getBaseOffset(),
@@ -102,6 +110,10 @@ public final class HeaderCodec {
                 part.getMaxTimestamp(),
                 part.getLeaderEpoch(),
                 part.getCoordinatorEpoch(),
-                part.getAtOffset());
+                part.getAtOffset(),
+                part.hasTransaction()
+                        ? new AppendPart.InTransaction(
+                                transaction.getNumber(), transaction.getId(), transaction.getAborts())
+                        : null);
     }
 }

@@ -7,6 +7,7 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
+import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Extent;
@@ -88,11 +89,13 @@ public final class BatchReplacement {
     }
 
     static CommandResult mark(MarkCompacted command, long timeMicros, Rows rows) {
-        if (PartitionRow.get(rows, command.partition()) == null) {
+        Partition partition = PartitionRow.get(rows, command.partition());
+        if (partition == null) {
             return unknown(command.partition());
         }
         Cleaning before = CleaningRow.get(rows, command.partition());
         CleaningRow.put(rows, command.partition(), before.compacted(command, timeMicros));
+        AbortedRows.delete(rows, partition, before.compactedTo(), command.to());
         return new ShardCommand.CompactionMarked();
     }
 

@@ -25,6 +25,7 @@ public final class CommandTypes {
                     GroupCommands.TYPES,
                     PositionCommands.TYPES,
                     WorkQueueCommands.TYPES,
+                    TransactionTypes.TYPES,
                     MaintenanceCommands.TYPES)
             .flatMap(List::stream)
             .toList();

@@ -4,6 +4,7 @@ import static io.millrace.replication.state.command.WireValues.bytes;
 import static io.millrace.replication.state.command.WireValues.uuid;
 
 import com.google.protobuf.ByteString;
+import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.ErasureOrdered;
 import io.millrace.replication.state.ShardCommand.FillLog;
 import io.millrace.replication.state.ShardCommand.LogFilled;
@@ -15,7 +16,7 @@ import io.millrace.replication.state.ShardCommand.TakeSums;
 import io.millrace.replication.state.UnknownEntryException;
 import java.util.List;
 
-/** Commands of compaction, erasure and the comparison of replicas. */
+/** Commands of compaction, erasure, consistent reads and the comparison of replicas. */
 final class MaintenanceCommands {
     static final List<CommandType<?, ?>> TYPES = List.of(
             CommandType.of(
@@ -62,6 +63,12 @@ final class MaintenanceCommands {
                                 return new LogFilled();
                             })
                     .forwarded(wire -> wire.getLogFilledBuilder(), (r, out) -> {}, in -> new LogFilled()),
+            CommandType.of(
+                    ShardCommand.ReadBarrier.class,
+                    wire -> wire.getReadBarrierBuilder(),
+                    (c, out) -> {},
+                    in -> new ShardCommand.ReadBarrier(),
+                    (c, context) -> new ShardCommand.BarrierPassed()),
             // The state machine takes the checksums once the whole entry is applied.
             CommandType.of(
                             TakeSums.class,

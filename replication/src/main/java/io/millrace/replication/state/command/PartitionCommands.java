@@ -23,6 +23,7 @@ import io.millrace.replication.state.ShardCommand.ProducerKey;
 import io.millrace.replication.state.ShardCommand.ProducersExpired;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ProducerRow;
@@ -148,6 +149,7 @@ final class PartitionCommands {
         int handle = partition.handle();
         ExtentRows.Dropped dropped = ExtentRows.dropBelow(rows, handle, partition.logStart(), start, Integer.MAX_VALUE);
         EpochRow.trim(rows, handle, start);
+        AbortedRows.delete(rows, partition, partition.logStart(), start);
         PartitionRow.put(rows, partition.without(start, dropped.records(), dropped.batchBytes()));
         return new PartitionTrimmed(start, dropped.records(), dropped.bytes());
     }

@@ -2,9 +2,11 @@ package io.millrace.replication.state.command;
 
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.queue.QueueRows;
+import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.IdRows;
+import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ProducerRow;
@@ -48,6 +50,8 @@ final class PartitionDrop {
         }
         EpochRow.deleteAll(rows, handle);
         IdRows.drop(rows, handle);
+        OpenRows.deleteAll(rows, handle);
+        AbortedRows.delete(rows, partition, 0, partition.logEnd());
         CleaningRow.delete(rows, handle);
         QueueRows.deletePartition(rows, handle);
         PartitionRow.delete(rows, partition);

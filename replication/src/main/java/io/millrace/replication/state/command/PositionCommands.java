@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  *     epoch.
  * </ul>
  *
- * <p>A position without a row cannot be claimed.
+ * <p>A position without a row cannot be claimed. One with pending offsets of transactions
+ * ({@link ParticipantCommands}) refuses claims and commits; the other changes discard its pending offsets.
  */
 public final class PositionCommands {
     static final List<CommandType<?, ?>> TYPES = List.of(
@@ -99,10 +100,7 @@ public final class PositionCommands {
                             StorePositions.class,
                             wire -> wire.getStorePositionsBuilder(),
                             PositionCommands::encodeStore,
-                            in -> new StorePositions(
-                                    uuid(in.getGroupId()),
-                                    in.getGeneration(),
-                                    map(in.getPositionsList(), PositionCommands::stored)),
+                            PositionCommands::decodeStore,
                             (c, context) -> store(c, context.timeMicros(), context.rows()))
                     .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()),
             CommandType.of(
@@ -148,6 +146,9 @@ public final class PositionCommands {
         if (epoch <= known.ownerEpoch() && !again) {
             return fenced(known);
         }
+        if (!known.pending().isEmpty()) {
+            return unstable();
+        }
         if (!again) {
             PositionRow.put(rows, command.partition(), command.group(), owned(known, epoch, command.member()));
         }
@@ -180,6 +181,9 @@ public final class PositionCommands {
         }
         if (command.ownerEpoch() != known.ownerEpoch()) {
             return fenced(known);
+        }
+        if (!known.pending().isEmpty()) {
+            return unstable();
         }
         Refused tooLarge = tooLarge(command.metadata());
         if (tooLarge != null) {
@@ -268,7 +272,7 @@ public final class PositionCommands {
         return new PositionsStored();
     }
 
-    private static @Nullable Refused refusal(long generation, StoredPosition wanted, @Nullable Position known) {
+    static @Nullable Refused refusal(long generation, StoredPosition wanted, @Nullable Position known) {
         return known != null && known.ownerEpoch() > generation ? fenced(known) : tooLarge(wanted.metadata());
     }
 
@@ -320,7 +324,14 @@ public final class PositionCommands {
         return new Refused(ErrorCode.POSITION_NOT_READY, "the group has no committed offset for this partition", null);
     }
 
-    private static Refused unknownPartition(PartitionId partition) {
+    private static Refused unstable() {
+        return new Refused(
+                ErrorCode.POSITION_NOT_READY,
+                "an open transaction has an offset for this partition; retry when it has ended",
+                null);
+    }
+
+    static Refused unknownPartition(PartitionId partition) {
         return new Refused(ErrorCode.UNKNOWN_PARTITION, "the shard has no partition " + partition, null);
     }
 
@@ -331,7 +342,12 @@ public final class PositionCommands {
                 null);
     }
 
-    private static void encodeStore(StorePositions command, io.millrace.internal.v1.StorePositions.Builder out) {
+    static StorePositions decodeStore(io.millrace.internal.v1.StorePositionsOrBuilder in) {
+        return new StorePositions(
+                uuid(in.getGroupId()), in.getGeneration(), map(in.getPositionsList(), PositionCommands::stored));
+    }
+
+    static void encodeStore(StorePositions command, io.millrace.internal.v1.StorePositions.Builder out) {
         out.setGroupId(bytes(command.group())).setGeneration(command.generation());
         for (StoredPosition one : command.positions()) {
             out.addPositionsBuilder()

@@ -42,12 +42,15 @@ final class WorkQueueCommands {
     private static CommandResult onQueue(OnQueue command, long time, Rows rows) {
         QueueResult result = new QueueResult.Unknown();
         for (Partition partition : partitions(command, rows)) {
+            // Open records count as not published yet: a new queue receives them, and a purge leaves them.
+            boolean skipsRecords =
+                    command.change() instanceof QueueChange.Attach || command.change() instanceof QueueChange.Purge;
             result = QueueCommands.apply(
                     partition.handle(),
                     command.queue(),
                     command.change(),
                     partition.logStart(),
-                    partition.logEnd(),
+                    skipsRecords ? partition.stableEnd() : partition.logEnd(),
                     time,
                     rows);
         }

@@ -1,5 +1,6 @@
 package io.millrace.replication.state.row;
 
+import io.millrace.replication.state.MarkerBounds;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.RollingChecksum;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Version 2: {@code 'P' handle u32} → topic 16 B, number i32, epoch base i32, first offset, log start, log end, last
  * stable offset, records, bytes i64, leader epoch i32, maximum timestamp, checksum, checksum from i64. Version 1 has no
- * checksum; when such a row is written again, its checksum begins at the log end.
+ * checksum; when such a row is written again, its checksum begins at the log end. Version 3 adds the three offsets of
+ * {@link MarkerBounds}, i64 each. Only a partition that has had a marker uses it.
  *
  * <p>Lookup, version 1: {@code 'I' topic 16 B, number i32} → handle u32.
  */
@@ -26,6 +28,8 @@ public final class PartitionRow {
     private static final byte VERSION = 2;
     private static final int SIZE_1 = 16 + 4 + 4 + 6 * 8 + 4 + 8;
     private static final int SIZE = SIZE_1 + 2 * 8;
+    private static final byte VERSION_WITH_MARKERS = 3;
+    private static final int SIZE_WITH_MARKERS = SIZE + 3 * 8;
 
     private PartitionRow() {}
 
@@ -96,9 +100,12 @@ public final class PartitionRow {
     }
 
     public static byte[] encode(Partition partition) {
-        ByteBuffer out = RowBytes.value(VERSION, SIZE);
+        MarkerBounds markers = partition.markers();
+        boolean hasMarkers = markers.end() > 0;
+        ByteBuffer out =
+                hasMarkers ? RowBytes.value(VERSION_WITH_MARKERS, SIZE_WITH_MARKERS) : RowBytes.value(VERSION, SIZE);
         RowBytes.put(out, partition.id().topic());
-        return RowBytes.bytes(out.putInt(partition.id().number())
+        out.putInt(partition.id().number())
                 .putInt(partition.epochBase())
                 .putLong(partition.firstOffset())
                 .putLong(partition.logStart())
@@ -109,13 +116,18 @@ public final class PartitionRow {
                 .putInt(partition.leaderEpoch())
                 .putLong(partition.maxTimestamp())
                 .putLong(partition.checksum())
-                .putLong(partition.checksumFrom()));
+                .putLong(partition.checksumFrom());
+        if (hasMarkers) {
+            out.putLong(markers.runStart()).putLong(markers.end()).putLong(markers.abortedEnd());
+        }
+        return RowBytes.bytes(out);
     }
 
     public static Partition decode(int handle, byte[] value) {
-        ByteBuffer in = RowBytes.openUpTo(VERSION, "partitions", value);
-        boolean hasChecksum = value[0] == VERSION;
-        if (in.remaining() != (hasChecksum ? SIZE : SIZE_1)) {
+        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_MARKERS, "partitions", value);
+        boolean hasChecksum = value[0] >= VERSION;
+        boolean hasMarkers = value[0] == VERSION_WITH_MARKERS;
+        if (in.remaining() != (hasMarkers ? SIZE_WITH_MARKERS : hasChecksum ? SIZE : SIZE_1)) {
             throw RowBytes.corrupt("partitions");
         }
         UUID topic = RowBytes.uuid(in);
@@ -140,7 +152,8 @@ public final class PartitionRow {
                 in.getInt(),
                 in.getLong(),
                 hasChecksum ? in.getLong() : RollingChecksum.START,
-                hasChecksum ? in.getLong() : logEnd);
+                hasChecksum ? in.getLong() : logEnd,
+                hasMarkers ? new MarkerBounds(in.getLong(), in.getLong(), in.getLong()) : MarkerBounds.NONE);
     }
 
     public static byte[] key(int handle) {

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Rows of POSITIONS for the positions of groups, and for the lookup from group to partitions.
  *
  * <p>Version 1: {@code 'P' partition u32, group 16 B} → offset i64, owner epoch i64, has owner u8, owner 16 B, leader
- * epoch i32, changed at i64, origin u8, metadata (length u16, UTF-8), count of pending ones by producer id u16: 0,
- * reserved.
+ * epoch i32, changed at i64, origin u8, metadata (length u16, UTF-8), count of pending offsets u16 (0 before
+ * formats 3). Each of those has producer id, transaction number, offset i64, leader epoch i32 and metadata.
  *
  * <p>Lookup: {@code 'G' group 16 B, partition u32} → only the version.
  */
@@ -24,6 +24,7 @@ public final class PositionRow {
     private static final byte BY_PARTITION = 'P';
     private static final byte BY_GROUP = 'G';
     private static final int FIXED = 8 + 8 + 1 + 16 + 4 + 8 + 1;
+    private static final int PENDING_FIXED = 8 + 8 + 8 + 4;
     private static final UUID NO_OWNER = new UUID(0, 0);
 
     private PositionRow() {}
@@ -112,17 +113,29 @@ public final class PositionRow {
     public static byte[] encode(Position position) {
         byte[] metadata = RowBytes.utf8(position.metadata());
         UUID owner = position.owner();
-        ByteBuffer out = RowBytes.value(FIXED + 2 + metadata.length + 2)
+        int pendingBytes = 0;
+        for (Position.Pending one : position.pending()) {
+            pendingBytes += PENDING_FIXED + RowBytes.sizeOf(one.metadata());
+        }
+        ByteBuffer out = RowBytes.value(FIXED + 2 + metadata.length + 2 + pendingBytes)
                 .putLong(position.offset())
                 .putLong(position.ownerEpoch())
                 .put((byte) (owner == null ? 0 : 1));
         RowBytes.put(out, owner == null ? NO_OWNER : owner);
-        return RowBytes.bytes(out.putInt(position.leaderEpoch())
+        out.putInt(position.leaderEpoch())
                 .putLong(position.changedAtMicros())
                 .put((byte) position.origin().number())
                 .putShort((short) metadata.length)
                 .put(metadata)
-                .putShort((short) 0));
+                .putShort((short) position.pending().size());
+        for (Position.Pending one : position.pending()) {
+            out.putLong(one.producerId())
+                    .putLong(one.number())
+                    .putLong(one.offset())
+                    .putInt(one.leaderEpoch());
+            RowBytes.putText(out, one.metadata());
+        }
+        return RowBytes.bytes(out);
     }
 
     public static Position decode(byte[] value) {
@@ -138,10 +151,24 @@ public final class PositionRow {
         long changedAtMicros = in.getLong();
         Position.Origin origin = origin(in.get());
         String metadata = RowBytes.text(in, "positions");
-        if (in.remaining() != 2 || in.getShort() != 0) {
-            throw RowBytes.corrupt("positions");
+        return new Position(
+                offset,
+                ownerEpoch,
+                owned ? owner : null,
+                leaderEpoch,
+                metadata,
+                changedAtMicros,
+                origin,
+                RowBytes.rest(in, "positions", PositionRow::pending));
+    }
+
+    private static List<Position.Pending> pending(ByteBuffer in) {
+        List<Position.Pending> pending = new ArrayList<>();
+        for (int left = Short.toUnsignedInt(in.getShort()); left > 0; left--) {
+            pending.add(new Position.Pending(
+                    in.getLong(), in.getLong(), in.getLong(), in.getInt(), RowBytes.text(in, "positions")));
         }
-        return new Position(offset, ownerEpoch, owned ? owner : null, leaderEpoch, metadata, changedAtMicros, origin);
+        return pending;
     }
 
     private static Position.Origin origin(int number) {

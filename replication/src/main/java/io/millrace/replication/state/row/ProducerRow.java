@@ -57,6 +57,15 @@ public final class ProducerRow {
         rows.scan(Family.PRODUCERS, from, aboveAll, (key, value) -> visitor.test(producerKey(key), decode(value)));
     }
 
+    /** Visits the producers of a partition, by id, until the visitor returns false. */
+    public static void scanPartition(Rows rows, int partition, BiPredicate<Long, Producer> visitor) {
+        rows.scan(
+                Family.PRODUCERS,
+                key(partition, 0),
+                key(partition, -1),
+                (key, value) -> visitor.test(producerKey(key).producerId(), decode(value)));
+    }
+
     private static ProducerKey producerKey(byte[] key) {
         if (key.length != 12) {
             throw RowBytes.corrupt("producers");

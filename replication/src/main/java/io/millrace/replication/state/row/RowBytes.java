@@ -1,9 +1,11 @@
 package io.millrace.replication.state.row;
 
 import io.millrace.storage.StorageException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
+import java.util.function.Function;
 
 /** Reads and writes the fields of rows: big-endian, with fixed width. A value begins with the version of its layout. */
 public final class RowBytes {
@@ -68,6 +70,29 @@ public final class RowBytes {
 
     public static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Reads the rest of a value, which must have exactly the bytes that the decoder takes. */
+    static <T> T rest(ByteBuffer in, String what, Function<ByteBuffer, T> decoder) {
+        try {
+            T decoded = decoder.apply(in);
+            if (in.hasRemaining()) {
+                throw corrupt(what);
+            }
+            return decoded;
+        } catch (BufferUnderflowException e) {
+            throw corrupt(what);
+        }
+    }
+
+    /** Returns the number of bytes that {@link #putText} writes. */
+    static int sizeOf(String text) {
+        return 2 + utf8(text).length;
+    }
+
+    static void putText(ByteBuffer out, String text) {
+        byte[] bytes = utf8(text);
+        out.putShort((short) bytes.length).put(bytes);
     }
 
     /** Reads text that follows its length in two bytes. */

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * and the entries in flight. Pure; used by one thread.
  *
  * <p>The effect of an ordinary command on a position is known only when the command is applied. Until then, the
- * position is undecided.
+ * position is undecided. The end of a transaction needs no note: it changes only positions with pending offsets, and
+ * those refuse every commit.
  */
 final class PositionsInFlight {
     private record Key(int partition, UUID group) {}

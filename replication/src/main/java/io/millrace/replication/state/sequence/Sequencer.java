@@ -3,6 +3,7 @@ package io.millrace.replication.state.sequence;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
+import io.millrace.record.Markers;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.NewBatch;
@@ -12,8 +13,14 @@ import io.millrace.replication.state.Position;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.transaction.Participation;
+import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  * was stored.
  *
  * <p>A batch that was appended before is a duplicate even if its conditions no longer hold: so a retry succeeds.
+ *
+ * <p>A transactional batch must pass the fence of its producer ({@link Participation#accepts}). That refusal is
+ * retriable, because the batch may have been tagged with an outdated transaction number.
  */
 public final class Sequencer {
     /**
@@ -55,13 +65,18 @@ public final class Sequencer {
 
         @Nullable
         Position position(int partition, UUID group);
+
+        Participation participation(int partition, long producerId);
     }
 
     /** The result for a batch. */
     public sealed interface Assignment {}
 
-    /** The batch is in the entry under construction. */
-    public record Assigned(AppendPart part) implements Assignment {}
+    /** The batch is in the entry under construction. {@code isStable}: no open transaction hides it from readers. */
+    public record Assigned(AppendPart part, boolean isStable) implements Assignment {}
+
+    /** A marker in the entry under construction. */
+    public record Marker(NewBatch batch, AppendPart part) {}
 
     /**
      * The batch was appended before. {@code applied}: this is certain; otherwise it is once everything in flight is
@@ -88,6 +103,7 @@ public final class Sequencer {
     private final AppliedState appliedState;
     private final Overlay<Integer, Partition> partitions = new Overlay<>();
     private final Overlay<ProducerKey, Producer> producers = new Overlay<>();
+    private final Overlay<ProducerKey, Participation> participations = new Overlay<>();
     private final PositionsInFlight positions;
     private final Map<UUID, Long> dropped = new HashMap<>();
     private long entry;
@@ -105,8 +121,11 @@ public final class Sequencer {
         if (applied == null) {
             return new Rejected(ErrorCode.UNKNOWN_PARTITION, "the partition is not in this shard");
         }
-        if ((batch.attributes() & 0x30) != 0) {
-            return new Rejected(ErrorCode.INVALID_REQUEST, "transactional and control batches are not supported");
+        TransactionTag transaction = wanted.transaction();
+        if (batch.isControl() || batch.isTransactional() != (transaction != null)) {
+            return new Rejected(
+                    ErrorCode.INVALID_REQUEST,
+                    "control batches, and transactional batches outside a transaction, cannot be appended");
         }
         if (applied.epochBase() + term > Integer.MAX_VALUE) {
             return new Rejected(ErrorCode.INTERNAL, "the partition has run out of leader epochs");
@@ -122,14 +141,92 @@ public final class Sequencer {
         if (refused == null) {
             refused = compareEnd(wanted.expectedEnd(), partition, inFlight == null);
         }
+        if (refused == null) {
+            refused = checkFence(part, transaction, partition);
+        }
         if (refused != null) {
             return refused;
+        }
+        if (transaction != null) {
+            part = tagged(part, transaction, timeMicros);
         }
         if (producer != null) {
             producers.put(producer.key(), Producer.after(producer.state(), part, timeMicros), entry);
         }
-        partitions.put(partition.handle(), partition.after(part), entry);
-        return new Assigned(part);
+        Partition after = partition.after(part);
+        partitions.put(partition.handle(), after, entry);
+        return new Assigned(part, !after.hasOpenRecords());
+    }
+
+    private Participation participation(int partition, long producerId) {
+        Participation inFlight = participations.get(new ProducerKey(partition, producerId));
+        return inFlight == null ? appliedState.participation(partition, producerId) : inFlight;
+    }
+
+    /** Checks a batch against the transactions of its producer; null: it may be appended. */
+    private @Nullable Rejected checkFence(AppendPart part, @Nullable TransactionTag transaction, Partition partition) {
+        if (transaction != null) {
+            return participation(part.partition(), part.producerId()).accepts(transaction.number())
+                    ? null
+                    : new Rejected(
+                            ErrorCode.TRANSACTION_NOT_READY,
+                            "the transaction is not open in the partition",
+                            null,
+                            false);
+        }
+        return partition.hasOpenRecords()
+                        && part.isIdempotent()
+                        && participation(part.partition(), part.producerId()).hasRecords()
+                ? new Rejected(
+                        ErrorCode.INVALID_TRANSACTION_STATE,
+                        "producer " + part.producerId()
+                                + " has an open transaction, so its batches must be transactional",
+                        null,
+                        false)
+                : null;
+    }
+
+    /** Returns the part with its transaction, and records a transaction's first batch. */
+    private AppendPart tagged(AppendPart part, TransactionTag transaction, long timeMicros) {
+        Participation known = participation(part.partition(), part.producerId());
+        if (!known.hasRecords()) {
+            participations.put(
+                    new ProducerKey(part.partition(), part.producerId()),
+                    known.withRecords(transaction, part, timeMicros),
+                    entry);
+        }
+        return part.in(
+                new AppendPart.InTransaction(transaction.number(), known.hasRecords() ? "" : transaction.id(), false));
+    }
+
+    /** Raises the fences for a command of the entry under construction, and returns the markers that it needs. */
+    public List<Marker> end(WriteMarkers command, long term, long timeMicros) {
+        List<Marker> markers = new ArrayList<>();
+        for (PartitionId id : command.partitions()) {
+            Partition applied = dropped.containsKey(id.topic()) ? null : appliedState.partition(id);
+            if (applied == null || applied.epochBase() + term > Integer.MAX_VALUE) {
+                continue;
+            }
+            int handle = applied.handle();
+            Participation known = participation(handle, command.producerId());
+            if (known.needsMarker(command.number())) {
+                Partition partition = Objects.requireNonNullElse(partitions.get(handle), applied);
+                // With the largest timestamp so far, a marker changes no search by time.
+                NewBatch batch = new NewBatch(
+                        id,
+                        Markers.of(command.producerId(), known.epoch(), command.commits(), partition.maxTimestamp()),
+                        NewBatch.ANY_END);
+                AppendPart part = AppendPart.of(
+                                batch.header(), handle, partition.logEnd(), partition.leaderEpochIn(term))
+                        .in(new AppendPart.InTransaction(command.number(), "", !command.commits()));
+                partitions.put(handle, partition.after(part), entry);
+                markers.add(new Marker(batch, part));
+                known = known.withoutRecords();
+            }
+            participations.put(
+                    new ProducerKey(handle, command.producerId()), known.ended(command.number(), timeMicros), entry);
+        }
+        return markers;
     }
 
     private Known known(AppendPart part) {
@@ -223,12 +320,14 @@ public final class Sequencer {
     void mark() {
         partitions.mark();
         producers.mark();
+        participations.mark();
         positions.mark();
     }
 
     void keep() {
         partitions.keep();
         producers.keep();
+        participations.keep();
         positions.keep();
     }
 
@@ -236,6 +335,7 @@ public final class Sequencer {
     void takeBack() {
         partitions.takeBack();
         producers.takeBack();
+        participations.takeBack();
         positions.takeBack();
     }
 
@@ -248,6 +348,7 @@ public final class Sequencer {
     public void applied(long upToEntry) {
         partitions.applied(upToEntry);
         producers.applied(upToEntry);
+        participations.applied(upToEntry);
         positions.applied(upToEntry);
         dropped.values().removeIf(last -> last <= upToEntry);
     }
@@ -265,6 +366,7 @@ public final class Sequencer {
         entry++;
         partitions.clear();
         producers.clear();
+        participations.clear();
         positions.clear();
         dropped.clear();
     }

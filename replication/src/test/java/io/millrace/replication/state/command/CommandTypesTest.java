@@ -35,11 +35,21 @@ import io.millrace.replication.state.ShardCommand.StoredPosition;
 import io.millrace.replication.state.ShardCommand.SumsTaken;
 import io.millrace.replication.state.ShardCommand.TakeSums;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
+import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
 import io.millrace.replication.state.queue.RecordFacts;
+import io.millrace.replication.state.transaction.ProducerEpoch;
+import io.millrace.replication.state.transaction.TransactionCommand;
+import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
+import io.millrace.replication.state.transaction.TransactionCommand.CheckTransaction;
+import io.millrace.replication.state.transaction.TransactionCommand.MarkersWritten;
+import io.millrace.replication.state.transaction.TransactionCommand.ParticipantsAdded;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingOffsets;
+import io.millrace.replication.state.transaction.TransactionCommand.TransactionChecked;
+import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -48,6 +58,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class CommandTypesTest {
@@ -84,7 +95,18 @@ class CommandTypesTest {
             onQueue(new QueueChange.Forget(List.of(5L)), new QueueResult.Forgotten(1)),
             onQueue(new QueueChange.Park(-2, null), new QueueResult.Parked(true)),
             onQueue(POSTPONE, new QueueResult.Postponed(null)),
-            onQueue(POSTPONE, new QueueResult.Postponed(QueueRecord.State.LEASED)));
+            onQueue(POSTPONE, new QueueResult.Postponed(QueueRecord.State.LEASED)),
+            example(
+                    new AddParticipants("t", new ProducerEpoch(1, (short) 0), AddParticipants.Mode.ADD, List.of(), 2),
+                    new ParticipantsAdded(3)),
+            example(new CheckTransaction("t", 1, 3), new TransactionChecked(true)),
+            example(
+                    new PutPendingOffsets(
+                            new TransactionTag("t", 3),
+                            new ProducerEpoch(1, (short) 0),
+                            new StorePositions(ID, 0, List.of())),
+                    new PositionsStored()),
+            example(new WriteMarkers(1, 3, true, List.of()), new MarkersWritten(true)));
 
     private record Example<R extends CommandResult>(ShardCommand<R> command, R result) {
         void check(String line) throws IOException {
@@ -116,7 +138,14 @@ class CommandTypesTest {
     void hasOneEntryForEachCommand() {
         assertThat(CommandTypes.ALL)
                 .<Class<?>>extracting(CommandType::commandClass)
-                .containsExactlyInAnyOrder(ShardCommand.class.getPermittedSubclasses());
+                .containsExactlyInAnyOrderElementsOf(commands());
+    }
+
+    private static List<Class<?>> commands() {
+        return Stream.<Class<?>>of(ShardCommand.class, TransactionCommand.class, TransactionCommand.OnId.class)
+                .<Class<?>>flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+                .filter(Class::isRecord)
+                .toList();
     }
 
     @Test

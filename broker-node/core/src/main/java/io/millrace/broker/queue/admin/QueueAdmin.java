@@ -327,7 +327,7 @@ public record QueueAdmin(
                         Topic.resource(known.topic().name(), number),
                         "The queue has not been created on this partition yet.");
             }
-            return new Standing(number, null, leader, mark, status.logEnd());
+            return new Standing(number, null, leader, mark, status.backlogEnd());
         } catch (FaultException e) {
             return new Standing(number, e.fault(), leader, QueueMark.NOTHING, 0);
         }

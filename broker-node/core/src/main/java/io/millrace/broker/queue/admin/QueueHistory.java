@@ -121,7 +121,7 @@ public record QueueHistory(QueueAdmin admin) {
         if (mark == null || status == null) {
             return 0;
         }
-        long end = Math.min(purge.to(), status.logEnd());
+        long end = Math.min(purge.to(), status.backlogEnd());
         long nowMicros = TimeUnit.MILLISECONDS.toMicros(shard.nowMillis());
         long returned = shard.queues().goingOn(id, queue, 0, Integer.MAX_VALUE).stream()
                 .filter(record -> purge.discards(record, nowMicros))

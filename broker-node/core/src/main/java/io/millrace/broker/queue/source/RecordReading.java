@@ -10,6 +10,7 @@ import io.millrace.record.Batches;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.record.LogRecord;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.storage.index.ExtentRow;
@@ -80,7 +81,7 @@ final class RecordReading {
             if (read != null) {
                 decode(read);
                 memory.remove(read.batches().capacity());
-                isLast = !isFull && (next == from || next >= read.status().logEnd());
+                isLast = !isFull && (next == from || next >= read.status().lastStableOffset());
             }
         } catch (FaultException e) {
             skip(e);
@@ -93,18 +94,18 @@ final class RecordReading {
         if (room == SMALL_READ_BYTES && !take(room)) {
             return null;
         }
-        ReadBatches read = place.shard().readWithin(place.id(), next, room);
+        ReadBatches read = place.shard().readWithin(place.id(), next, room, Isolation.COMMITTED);
         memory.remove(room);
         if (!read.batches().hasRemaining()
                 && read.nextOffset() == next
-                && next < read.status().logEnd()) {
+                && next < read.status().lastStableOffset()) {
             // The first batch is larger than the room, and at most as large as its extent.
             ExtentRow extent = place.shard().queues().extent(place.id(), next);
             long atMost = extent == null ? room : extent.length();
             if (!take(atMost)) {
                 return null;
             }
-            read = place.shard().read(place.id(), next, room);
+            read = place.shard().read(place.id(), next, room, Isolation.COMMITTED);
             memory.remove(atMost);
         }
         return take(read.batches().capacity()) ? read : null;
@@ -124,7 +125,7 @@ final class RecordReading {
         for (Batches.Batch batch : new Batches(read.batches())) {
             long end = batch.header().lastOffset() + 1;
             try {
-                if (!batch.header().isControl()) {
+                if (batch.header().recordCount() > 0) {
                     decode(read.batches(), batch);
                 }
             } catch (InvalidBatchException e) {

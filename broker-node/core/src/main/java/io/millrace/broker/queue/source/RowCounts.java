@@ -11,11 +11,11 @@ import java.util.UUID;
 
 /** Counts the messages of a queue on a partition from the rows of the index. Blocks on the disk. */
 public record RowCounts(Place place, UUID queue) {
-    /** Returns the end of the partition's log, without blocking; 0: the partition is unavailable. */
+    /** Returns the end of the partition's stable records, without blocking; 0: the partition is unavailable. */
     public long logEnd() {
         try {
             PartitionStatus status = place.shard().partition(place.id());
-            return status == null ? 0 : status.logEnd();
+            return status == null ? 0 : status.backlogEnd();
         } catch (FaultException e) {
             return 0;
         }

@@ -135,12 +135,15 @@ public final class Errors {
                     UNKNOWN_QUEUE,
                     UNKNOWN_EXCHANGE,
                     UNKNOWN_CONNECTION,
+                    UNKNOWN_TRANSACTION,
                     UNKNOWN_NAMESPACE -> Status.NOT_FOUND;
             case TOPIC_ALREADY_EXISTS, QUEUE_ALREADY_EXISTS, NAMESPACE_ALREADY_EXISTS -> Status.ALREADY_EXISTS;
             case OFFSET_OUT_OF_RANGE -> Status.OUT_OF_RANGE;
             case UNSUPPORTED_VERSION,
                     FENCED,
                     POSITION_NOT_READY,
+                    INVALID_TRANSACTION_STATE,
+                    TRANSACTION_LIMIT_EXCEEDED,
                     OUT_OF_ORDER_SEQUENCE,
                     PRODUCER_FENCED,
                     SESSION_EXPIRED,
@@ -150,8 +153,13 @@ public final class Errors {
                     QUEUE_NOT_EMPTY,
                     QUEUE_IN_EXCLUSIVE_USE,
                     NAMESPACE_NOT_EMPTY -> Status.FAILED_PRECONDITION;
-            case NOT_LEADER, SHARD_UNAVAILABLE, STOPPING, TOPIC_NOT_READY, GROUP_NOT_READY, QUEUE_NOT_READY ->
-                Status.UNAVAILABLE;
+            case NOT_LEADER,
+                    SHARD_UNAVAILABLE,
+                    STOPPING,
+                    TOPIC_NOT_READY,
+                    GROUP_NOT_READY,
+                    TRANSACTION_NOT_READY,
+                    QUEUE_NOT_READY -> Status.UNAVAILABLE;
             case DEADLINE_EXCEEDED -> Status.DEADLINE_EXCEEDED;
             case OVERLOADED, STORAGE_FULL -> Status.RESOURCE_EXHAUSTED;
             case CORRUPT -> Status.DATA_LOSS;

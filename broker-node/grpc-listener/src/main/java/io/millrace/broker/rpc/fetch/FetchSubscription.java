@@ -11,6 +11,7 @@ import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.GroupFence;
+import io.millrace.v1.Isolation;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -62,8 +63,11 @@ final class FetchSubscription {
             throw failure.asException();
         }
         List<SubscribedPartition> open = new ArrayList<>();
-        FetchRequest.Builder request =
-                FetchRequest.newBuilder().setMinBytes(1).setMaxBytes(maxBytes).setMaxWaitMillis(maxWaitMillis);
+        FetchRequest.Builder request = FetchRequest.newBuilder()
+                .setIsolation(Isolation.READ_COMMITTED)
+                .setMinBytes(1)
+                .setMaxBytes(maxBytes)
+                .setMaxWaitMillis(maxWaitMillis);
         turn = (turn + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {
             SubscribedPartition partition = partitions.get((turn + i) % partitions.size());

@@ -12,6 +12,7 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.WireBytes;
 import io.millrace.common.Faults;
+import io.millrace.replication.Isolation;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -78,7 +79,10 @@ record Readings(
                 parts,
                 Math.max(1, bounded(request.getMinBytes() == 0 ? 1 : request.getMinBytes())),
                 maxBytes(request),
-                TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getMaxWaitMillis())));
+                TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getMaxWaitMillis())),
+                request.getIsolation() == io.millrace.v1.Isolation.READ_UNCOMMITTED
+                        ? Isolation.UNCOMMITTED
+                        : Isolation.COMMITTED);
     }
 
     /** Returns the maximum size of the whole answer. */

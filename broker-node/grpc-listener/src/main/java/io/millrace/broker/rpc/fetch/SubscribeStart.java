@@ -14,6 +14,7 @@ import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
@@ -42,18 +43,23 @@ record SubscribeStart(
         return request.getGroup().isEmpty() ? found(request, numbers) : claimed(request, numbers);
     }
 
-    private List<SubscribedPartition> found(SubscribeRequest request, List<Integer> numbers) {
+    private List<Long> find(SubscribeRequest request, List<Integer> numbers, StartPoint point) {
         ListOffsetsRequest.Builder queries = ListOffsetsRequest.newBuilder();
         numbers.forEach(number -> queries.addQueries(OffsetQuery.newBuilder()
                 .setTopic(request.getTopic())
                 .setPartition(number)
-                .setPoint(request.hasFrom() ? request.getFrom() : END)));
+                .setPoint(point)));
         List<OffsetAnswer> answers = offsets.apply(queries.build()).getAnswersList();
+        answers.forEach(answer -> check(answer.hasError(), answer.getError()));
+        return answers.stream().map(OffsetAnswer::getOffset).toList();
+    }
+
+    private List<SubscribedPartition> found(SubscribeRequest request, List<Integer> numbers) {
+        List<Long> ends = ends(request, numbers);
+        List<Long> starts = find(request, numbers, request.hasFrom() ? request.getFrom() : END);
         List<SubscribedPartition> begun = new ArrayList<>();
         for (int i = 0; i < numbers.size(); i++) {
-            OffsetAnswer answer = answers.get(i);
-            check(answer.hasError(), answer.getError());
-            begun.add(new SubscribedPartition(numbers.get(i), 0, answer.getOffset(), end(request, answer.getLogEnd())));
+            begun.add(new SubscribedPartition(numbers.get(i), 0, starts.get(i), ends.get(i)));
         }
         return begun;
     }
@@ -67,18 +73,22 @@ record SubscribeStart(
         numbers.forEach(number -> claim.addParts(
                 ClaimPart.newBuilder().setTopic(request.getTopic()).setPartition(number)));
         List<ClaimResult> results = claims.apply(claim.build()).getResultsList();
+        List<Long> ends = ends(request, numbers);
         List<SubscribedPartition> begun = new ArrayList<>();
         for (int i = 0; i < numbers.size(); i++) {
             ClaimResult result = results.get(i);
             check(result.hasError(), result.getError());
-            begun.add(new SubscribedPartition(
-                    numbers.get(i), result.getOwnerEpoch(), result.getPosition(), end(request, result.getLogEnd())));
+            begun.add(
+                    new SubscribedPartition(numbers.get(i), result.getOwnerEpoch(), result.getPosition(), ends.get(i)));
         }
         return begun;
     }
 
-    private static long end(SubscribeRequest request, long logEnd) {
-        return request.getStopAtEnd() ? logEnd : Long.MAX_VALUE;
+    /** Returns where the subscription stops: at the last stable offsets, or never. */
+    private List<Long> ends(SubscribeRequest request, List<Integer> numbers) {
+        return request.getStopAtEnd()
+                ? find(request, numbers, END)
+                : Collections.nCopies(numbers.size(), Long.MAX_VALUE);
     }
 
     private static void check(boolean isFailed, ErrorDetail error) {

@@ -25,6 +25,7 @@ public record Call(
         UnstoredBatches unstored,
         AppendOrder appendOrder,
         SeenGaps gaps,
+        LastTransaction transaction,
         Executor loop,
         Queue<Grant> held) {
     public Caller caller() {

@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 
 /** The APIs of this package. */
 public final class GroupApis {
@@ -31,6 +32,7 @@ public final class GroupApis {
                 Api.of(14, 0, 5, 4, SyncGroupRequestData::new, new SyncGroup(core, groups)),
                 Api.of(15, 0, 6, 5, DescribeGroupsRequestData::new, new DescribeGroups(core, groups)),
                 Api.of(16, 0, 5, 3, ListGroupsRequestData::new, new ListGroups(core, groups)),
+                Api.of(28, 0, 5, 3, TxnOffsetCommitRequestData::new, new TxnOffsetCommit(core, groups)),
                 Api.of(42, 0, 3, 2, DeleteGroupsRequestData::new, new DeleteGroups(core)),
                 Api.of(47, 0, 0, 1, OffsetDeleteRequestData::new, new OffsetDelete(core, groups)),
                 Api.of(68, 0, 1, 0, ConsumerGroupHeartbeatRequestData::new, new ConsumerGroupHeartbeat(core, groups)),

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -36,6 +37,14 @@ record OffsetCommit(KafkaCore core, KafkaGroupCoordinator groups) implements Api
 
     @Override
     public CompletableFuture<OffsetCommitResponseData> answer(OffsetCommitRequestData request, Call call) {
+        return answer(request, call, byShard -> commit(request, call, byShard));
+    }
+
+    /** @param commit stores the positions that pass the checks, by shard, and returns their error */
+    CompletableFuture<OffsetCommitResponseData> answer(
+            OffsetCommitRequestData request,
+            Call call,
+            Function<Map<Integer, List<StoredPosition>>, CompletableFuture<Short>> commit) {
         boolean mayCommit = call.caller().mayOrReport(Operation.READ, Resource.group(request.groupId()));
         OffsetCommitResponseData response = new OffsetCommitResponseData();
         List<OffsetCommitResponsePartition> accepted = new ArrayList<>();
@@ -63,7 +72,7 @@ record OffsetCommit(KafkaCore core, KafkaGroupCoordinator groups) implements Api
         if (accepted.isEmpty()) {
             return CompletableFuture.completedFuture(response);
         }
-        return commit(request, call, byShard).thenApply(error -> {
+        return commit.apply(byShard).thenApply(error -> {
             accepted.forEach(one -> one.setErrorCode(error));
             return response;
         });

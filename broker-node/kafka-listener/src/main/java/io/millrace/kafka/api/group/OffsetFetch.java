@@ -71,7 +71,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
             // Clients ask again for the groups that do not fit.
             Found found =
                     bytes < core.maxResponseBytes() && deadline - core.nanos().getAsLong() > 0
-                            ? findAsMember(call, wanted, topics, deadline)
+                            ? findAsMember(call, wanted, topics, request.requireStable(), deadline)
                             : new Found(KafkaError.COORDINATOR_LOAD_IN_PROGRESS, Map.of());
             bytes += found.heapBytes();
             OffsetFetchResponseGroup group =
@@ -90,7 +90,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
         Map<String, List<Integer>> topics = request.topics() == null
                 ? null
                 : distinct(request.topics(), OffsetFetchRequestTopic::name, OffsetFetchRequestTopic::partitionIndexes);
-        Found found = find(call, request.groupId(), topics, core.deadline(0));
+        Found found = find(call, request.groupId(), topics, request.requireStable(), core.deadline(0));
         OffsetFetchResponseData response = new OffsetFetchResponseData();
         if (call.version() >= FIRST_WITH_ERROR) {
             response.setErrorCode(found.error());
@@ -102,7 +102,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
                 shown.put(
                         one.getKey(),
                         one.getValue().stream()
-                                .map(number -> partition(number, null).setErrorCode(found.error()))
+                                .map(number -> partition(number, null, false).setErrorCode(found.error()))
                                 .toList());
             }
         }
@@ -142,7 +142,11 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
 
     /** As {@link #find}, after checking the member if the request names one. */
     private Found findAsMember(
-            Call call, OffsetFetchRequestGroup request, @Nullable Map<String, List<Integer>> wanted, long deadline) {
+            Call call,
+            OffsetFetchRequestGroup request,
+            @Nullable Map<String, List<Integer>> wanted,
+            boolean isStable,
+            long deadline) {
         String group = request.groupId();
         String member = GroupFaults.orEmpty(request.memberId());
         try {
@@ -153,14 +157,17 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
                             GroupName.resource(group),
                             deadline,
                             core.nanos());
-            return error == KafkaError.NONE ? find(call, group, wanted, deadline) : new Found(error, Map.of());
+            return error == KafkaError.NONE
+                    ? find(call, group, wanted, isStable, deadline)
+                    : new Found(error, Map.of());
         } catch (FaultException e) {
             return new Found(GroupFaults.code(e), Map.of());
         }
     }
 
     /** @param wanted numbers of partitions by topic; null: all with a committed position */
-    private Found find(Call call, String group, @Nullable Map<String, List<Integer>> wanted, long deadline) {
+    private Found find(
+            Call call, String group, @Nullable Map<String, List<Integer>> wanted, boolean isStable, long deadline) {
         try {
             core.core().groups().classic().check(call.caller(), Operation.DESCRIBE, group);
             ClusterImage image = image(call, group, wanted);
@@ -168,11 +175,13 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
             core.core()
                     .groups()
                     .classic()
-                    .positions(call.caller(), group, shards(call, image, wanted), deadline)
+                    .positions(call.caller(), group, shards(call, image, wanted), isStable, deadline)
                     .forEach(one -> known.put(one.partition(), one));
             return new Found(
                     KafkaError.NONE,
-                    wanted == null ? committed(call, image, known) : requested(call, image, wanted, known));
+                    wanted == null
+                            ? committed(call, image, known, isStable)
+                            : requested(call, image, wanted, known, isStable));
         } catch (FaultException e) {
             return new Found(GroupFaults.code(e), Map.of());
         }
@@ -213,12 +222,16 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
     }
 
     private Map<String, List<OffsetFetchResponsePartitions>> committed(
-            Call call, ClusterImage image, Map<PartitionId, PositionStanding> known) {
+            Call call, ClusterImage image, Map<PartitionId, PositionStanding> known, boolean isStable) {
         Map<String, List<OffsetFetchResponsePartitions>> topics = new TreeMap<>();
         known.forEach((id, position) -> {
             Topic topic = image.topic(id.topic());
-            if (topic != null && position.commit().isCommitted() && isVisible(call, topic.name())) {
-                topics.computeIfAbsent(topic.name(), name -> new ArrayList<>()).add(partition(id.number(), position));
+            if (topic != null
+                    && (position.commit().isCommitted()
+                            || (isStable && position.commit().isPending()))
+                    && isVisible(call, topic.name())) {
+                topics.computeIfAbsent(topic.name(), name -> new ArrayList<>())
+                        .add(partition(id.number(), position, isStable));
             }
         });
         return topics;
@@ -228,15 +241,16 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
             Call call,
             ClusterImage image,
             Map<String, List<Integer>> wanted,
-            Map<PartitionId, PositionStanding> known) {
+            Map<PartitionId, PositionStanding> known,
+            boolean isStable) {
         Map<String, List<OffsetFetchResponsePartitions>> topics = new TreeMap<>();
         wanted.forEach((name, numbers) -> {
             if (!call.caller().mayOrReport(Operation.DESCRIBE, Resource.topic(name))) {
                 topics.put(
                         name,
                         numbers.stream()
-                                .map(number ->
-                                        partition(number, null).setErrorCode(KafkaError.TOPIC_AUTHORIZATION_FAILED))
+                                .map(number -> partition(number, null, false)
+                                        .setErrorCode(KafkaError.TOPIC_AUTHORIZATION_FAILED))
                                 .toList());
                 return;
             }
@@ -246,17 +260,20 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
                     numbers.stream()
                             .map(number -> partition(
                                     number,
-                                    topic == null || number < 0
-                                            ? null
-                                            : known.get(new PartitionId(topic.id(), number))))
+                                    topic == null || number < 0 ? null : known.get(new PartitionId(topic.id(), number)),
+                                    isStable))
                             .toList());
         });
         return topics;
     }
 
-    private static OffsetFetchResponsePartitions partition(int number, @Nullable PositionStanding position) {
+    private static OffsetFetchResponsePartitions partition(
+            int number, @Nullable PositionStanding position, boolean isStable) {
         OffsetFetchResponsePartitions answer =
                 new OffsetFetchResponsePartitions().setPartitionIndex(number).setMetadata("");
+        if (isStable && position != null && position.commit().isPending()) {
+            return answer.setCommittedOffset(-1).setErrorCode(KafkaError.UNSTABLE_OFFSET_COMMIT);
+        }
         return position == null || !position.commit().isCommitted()
                 ? answer.setCommittedOffset(-1)
                 : answer.setCommittedOffset(Offsets.offset(position))

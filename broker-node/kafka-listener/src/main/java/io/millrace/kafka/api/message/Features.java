@@ -1,12 +1,13 @@
 package io.millrace.kafka.api.message;
 
+import io.millrace.broker.metadata.image.Formats;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 
 /**
- * The features that ApiVersions announces. Tools derive the broker's release from the metadata version. The feature of
- * transactions is absent, so clients treat it as off. They detect the consumer protocol by its APIs.
+ * The features that ApiVersions announces. Tools derive the broker's release from the metadata version. Clients choose
+ * their transaction protocol by its feature, and detect the consumer protocol by its APIs.
  */
 public final class Features {
     private static final String METADATA_VERSION = "metadata.version";
@@ -14,19 +15,31 @@ public final class Features {
     /** 4.3-IV0, the release of Kafka whose behaviour this listener follows. */
     private static final short LEVEL = 30;
 
+    private static final String TRANSACTION_VERSION = "transaction.version";
+
+    /** Producers take a new epoch for each transaction, and the broker adds their partitions. */
+    private static final short TRANSACTION_LEVEL = 2;
+
     private Features() {}
 
-    public static ApiVersionsResponseData addTo(ApiVersionsResponseData response) {
+    public static ApiVersionsResponseData addTo(ApiVersionsResponseData response, int formats) {
+        add(response, METADATA_VERSION, LEVEL);
+        if (formats >= Formats.THIRD) {
+            add(response, TRANSACTION_VERSION, TRANSACTION_LEVEL);
+        }
+        return response.setFinalizedFeaturesEpoch(formats);
+    }
+
+    private static void add(ApiVersionsResponseData response, String name, short level) {
         response.supportedFeatures()
                 .add(new SupportedFeatureKey()
-                        .setName(METADATA_VERSION)
-                        .setMinVersion(LEVEL)
-                        .setMaxVersion(LEVEL));
+                        .setName(name)
+                        .setMinVersion(level)
+                        .setMaxVersion(level));
         response.finalizedFeatures()
                 .add(new FinalizedFeatureKey()
-                        .setName(METADATA_VERSION)
-                        .setMinVersionLevel(LEVEL)
-                        .setMaxVersionLevel(LEVEL));
-        return response.setFinalizedFeaturesEpoch(0);
+                        .setName(name)
+                        .setMinVersionLevel(level)
+                        .setMaxVersionLevel(level));
     }
 }

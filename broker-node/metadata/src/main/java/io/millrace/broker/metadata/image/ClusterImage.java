@@ -7,6 +7,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replication.state.row.Slots;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,7 @@ public record ClusterImage(
         int formats,
         AccessImage access,
         NamespaceSet namespaces) {
-    public static final int SLOTS = 1024;
+    public static final int SLOTS = Slots.COUNT;
 
     public static final ClusterImage EMPTY = new ClusterImage(
             null,
@@ -182,13 +183,7 @@ public record ClusterImage(
      * changes.
      */
     public int homeShard(QualifiedName group) {
-        String name = group.key();
-        int hash = 0;
-        for (int i = 0; i < name.length(); i++) {
-            hash = 31 * hash + name.charAt(i);
-        }
-        hash ^= hash >>> 16;
-        return slots.get(Math.floorMod(hash, SLOTS));
+        return slots.get(Slots.of(group.key()));
     }
 
     public int dataShards() {

@@ -34,9 +34,10 @@ public record PositionStanding(
      *
      * @param leaderEpoch of the last record before the position; -1: not known
      * @param isCommitted false: no client committed the position, it is where the group began
+     * @param isPending whether an open transaction has an offset for the position
      */
-    public record Commit(int leaderEpoch, String metadata, boolean isCommitted) {
-        public static final Commit NONE = new Commit(-1, "", false);
+    public record Commit(int leaderEpoch, String metadata, boolean isCommitted, boolean isPending) {
+        public static final Commit NONE = new Commit(-1, "", false, false);
     }
 
     /** The records that the group has not read yet; never negative. */

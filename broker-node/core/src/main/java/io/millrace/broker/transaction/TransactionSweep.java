@@ -1,0 +1,148 @@
+package io.millrace.broker.transaction;
+
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.ShardCommand.ProducerKey;
+import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.row.OpenRows;
+import io.millrace.replication.state.transaction.Transaction;
+import io.millrace.replication.state.transaction.TransactionCommand.CheckTransaction;
+import io.millrace.replication.state.transaction.TransactionCommand.ExpireTransactions;
+import io.millrace.replication.state.transaction.TransactionCommand.TransactionChecked;
+import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the expired transactional ids and fences of a shard, and aborts hanging transactions: those that are open in a
+ * partition, but not at their coordinator. The protocol leaves none, so that is a safeguard. Each run continues where
+ * the last one stopped. Blocks; used by one thread at a time.
+ */
+final class TransactionSweep {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionSweep.class);
+
+    /** Far longer than a write can be delayed between its coordinator's confirmation and its partition. */
+    private static final long FENCE_MICROS = TimeUnit.HOURS.toMicros(1);
+
+    private static final long SUSPECT_MICROS = TimeUnit.MINUTES.toMicros(1);
+    private static final int ROWS_PER_RUN = 100_000;
+    private static final int FENCES_AT_ONCE = 1_000;
+    private static final int IDS_AT_ONCE = 64;
+
+    private final Shard shard;
+    private final ToIntFunction<QualifiedName> homes;
+    private final ShardCalls calls;
+    private final TransactionStats stats;
+    private final long idExpiryMicros;
+    private @Nullable String lastId;
+    private @Nullable ProducerKey lastFence;
+
+    TransactionSweep(
+            Shard shard,
+            ToIntFunction<QualifiedName> homes,
+            ShardCalls calls,
+            TransactionStats stats,
+            Duration idExpiry) {
+        this.shard = shard;
+        this.homes = homes;
+        this.calls = calls;
+        this.stats = stats;
+        this.idExpiryMicros = TimeUnit.MICROSECONDS.convert(idExpiry);
+    }
+
+    void run() {
+        long now = TimeUnit.MILLISECONDS.toMicros(shard.nowMillis());
+        expireIds(now - idExpiryMicros);
+        for (int seen = 0; seen < ROWS_PER_RUN; seen += FENCES_AT_ONCE) {
+            List<OpenRows.Keyed> page = shard.transactions().participations(lastFence, FENCES_AT_ONCE);
+            if (page.isEmpty()) {
+                lastFence = null;
+                return;
+            }
+            lastFence = page.get(page.size() - 1).key();
+            long before = now - FENCE_MICROS;
+            expire(
+                    before,
+                    List.of(),
+                    page.stream()
+                            .filter(row -> row.state().isIdleSince(before))
+                            .map(OpenRows.Keyed::key)
+                            .toList());
+            abortHanging(page, now - SUSPECT_MICROS);
+        }
+    }
+
+    private void expireIds(long before) {
+        for (int seen = 0; seen < ROWS_PER_RUN; seen += IDS_AT_ONCE) {
+            List<Transaction> page = shard.transactions().ids(lastId, IDS_AT_ONCE);
+            if (page.isEmpty()) {
+                lastId = null;
+                return;
+            }
+            lastId = page.get(page.size() - 1).id();
+            expire(
+                    before,
+                    page.stream()
+                            .filter(one -> one.isIdleSince(before))
+                            .map(Transaction::id)
+                            .toList(),
+                    List.of());
+        }
+    }
+
+    private void expire(long before, List<String> ids, List<ProducerKey> fences) {
+        if (!ids.isEmpty() || !fences.isEmpty()) {
+            calls.here(shard, new ExpireTransactions(before, ids, fences)).join();
+        }
+    }
+
+    private void abortHanging(List<OpenRows.Keyed> page, long before) {
+        Map<CheckTransaction, CompletableFuture<TransactionChecked>> checks = new HashMap<>();
+        Map<OpenRows.Keyed, CompletableFuture<TransactionChecked>> suspects = new LinkedHashMap<>();
+        for (OpenRows.Keyed row : page) {
+            TransactionTag tag = row.state().transaction();
+            if (row.state().isOpen() && row.state().changedMicros() < before) {
+                suspects.put(
+                        row,
+                        checks.computeIfAbsent(
+                                new CheckTransaction(tag.id(), row.key().producerId(), tag.number()),
+                                check -> calls.execute(homes.applyAsInt(QualifiedName.ofKey(tag.id())), check)));
+            }
+        }
+        suspects.forEach((row, check) -> {
+            if (check.handle((answer, failure) -> failure == null && !answer.wasActive())
+                    .join()) {
+                abort(row);
+            }
+        });
+    }
+
+    private void abort(OpenRows.Keyed row) {
+        ProducerKey key = row.key();
+        TransactionTag tag = row.state().transaction();
+        Partition partition = shard.transactions().partition(key.partition());
+        if (partition == null
+                || !shard.transactions()
+                        .participation(key.partition(), key.producerId())
+                        .equals(row.state())) {
+            return; // it has ended during the check
+        }
+        calls.here(shard, new WriteMarkers(key.producerId(), tag.number(), false, List.of(partition.id())))
+                .join();
+        stats.hanging.increment();
+        LOG.warn(
+                "Aborted transaction {} in partition {}, because its coordinator does not know it. Please report this as a bug.",
+                QualifiedName.ofKey(tag.id()),
+                partition.id());
+    }
+}

@@ -1,0 +1,68 @@
+package io.millrace.broker.transaction;
+
+import static io.millrace.replication.ShardRig.P0;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.replication.ShardRig;
+import io.millrace.replication.TestBatches;
+import io.millrace.replication.state.NewBatch;
+import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.transaction.ProducerEpoch;
+import io.millrace.replication.state.transaction.Transaction;
+import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
+import io.millrace.replication.state.transaction.TransactionCommand.InitTransactions;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TransactionSweepTest {
+    @Test
+    @SuppressWarnings("NullAway") // all commands are local
+    void abortsOnlyHangingTransactionsAndExpiresOnlyIdleRows(@TempDir Path directory) {
+        try (ShardRig rig = new ShardRig(directory).withPartitions(P0)) {
+            Partitions partitions = new Partitions(
+                    () -> ClusterImage.EMPTY, id -> rig.shard, Routes.alone(1, id -> rig.shard.leadership()));
+            TransactionStats stats = new TransactionStats();
+            TransactionSweep sweep = new TransactionSweep(
+                    rig.shard,
+                    name -> 0,
+                    new ShardCalls(partitions, null, null, Runnable::run, rig.time),
+                    stats,
+                    Duration.ofHours(1));
+            rig.execute(new InitTransactions("hanging", ProducerEpoch.NONE, 1, 1));
+            rig.execute(new InitTransactions("live", ProducerEpoch.NONE, Integer.MAX_VALUE, 2));
+            rig.execute(new AddParticipants(
+                    "live", new ProducerEpoch(2, (short) 0), AddParticipants.Mode.BEGIN, List.of(P0), 0));
+            append(rig, "hanging", 1);
+            append(rig, "live", 2);
+
+            rig.time.advance(Duration.ofMinutes(2));
+            sweep.run();
+            assertThat(stats.hanging.sum()).isEqualTo(1);
+            assertThat(rig.shard.partition(P0).lastStableOffset()).isEqualTo(1);
+            assertThat(rig.shard.transactions().participations(null, 9)).hasSize(2);
+            assertThat(rig.shard.transactions().ids(null, 9)).hasSize(2);
+
+            rig.time.advance(Duration.ofHours(2));
+            sweep.run();
+            assertThat(rig.shard.transactions().participations(null, 9))
+                    .extracting(row -> row.key().producerId())
+                    .containsExactly(2L);
+            assertThat(rig.shard.transactions().ids(null, 9))
+                    .extracting(Transaction::id)
+                    .containsExactly("live");
+        }
+    }
+
+    private static void append(ShardRig rig, String id, long producerId) {
+        ShardRig.get(rig.shard.append(
+                new NewBatch(P0, TestBatches.transactional(producerId, 0, 0, "k", "v"), NewBatch.ANY_END)
+                        .in(new TransactionTag(id, 1)),
+                rig.soon()));
+    }
+}

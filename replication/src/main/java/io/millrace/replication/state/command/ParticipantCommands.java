@@ -1,0 +1,150 @@
+package io.millrace.replication.state.command;
+
+import io.millrace.error.ErrorCode;
+import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.CommandResult.Refused;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.Position;
+import io.millrace.replication.state.Position.Pending;
+import io.millrace.replication.state.ShardCommand.PositionsStored;
+import io.millrace.replication.state.ShardCommand.ProducerKey;
+import io.millrace.replication.state.ShardCommand.StoredPosition;
+import io.millrace.replication.state.row.OpenRows;
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.PositionRow;
+import io.millrace.replication.state.transaction.Participation;
+import io.millrace.replication.state.transaction.TransactionCommand.ExpireTransactions;
+import io.millrace.replication.state.transaction.TransactionCommand.MarkersWritten;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingOffsets;
+import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
+import io.millrace.storage.Rows;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Commands of transactions in the shards of their partitions: pending offsets and fences. */
+final class ParticipantCommands {
+    /** Maximum number of groups for which one transaction commits an offset of the same partition. */
+    private static final int MAX_GROUPS = 100;
+
+    private ParticipantCommands() {}
+
+    static CommandResult putOffsets(PutPendingOffsets command, ApplyContext context) {
+        Rows rows = context.rows();
+        long producerId = command.producer().producerId();
+        long number = command.transaction().number();
+        long generation = command.offsets().generation();
+        List<Runnable> writes = new ArrayList<>();
+        for (StoredPosition one : command.offsets().positions()) {
+            Partition partition = PartitionRow.find(rows, one.partition());
+            if (partition == null) {
+                return PositionCommands.unknownPartition(one.partition());
+            }
+            Participation before = OpenRows.get(rows, partition.handle(), producerId);
+            if (!before.accepts(number)) {
+                return new Refused(
+                        ErrorCode.TRANSACTION_NOT_READY, "the transaction is not open in the partition", null);
+            }
+            Position known = Objects.requireNonNullElse(
+                    PositionRow.get(rows, partition.handle(), command.group()), uncommitted(partition, context));
+            List<Pending> pending = new ArrayList<>(known.pending());
+            pending.removeIf(other -> other.belongsTo(producerId, number));
+            pending.add(new Pending(producerId, number, one.position(), one.leaderEpoch(), one.metadata()));
+            Participation after = before.withGroup(
+                    command.transaction(), command.producer().epoch(), command.group(), context.timeMicros());
+            Refused refused = PositionCommands.refusal(generation, one, known);
+            if (refused == null) {
+                refused = exceededLimit(after, pending);
+            }
+            if (refused != null) {
+                return refused;
+            }
+            writes.add(() -> {
+                OpenRows.put(rows, partition.handle(), producerId, after);
+                PositionRow.create(rows, partition.handle(), command.group(), known.withPending(generation, pending));
+            });
+        }
+        writes.forEach(Runnable::run);
+        return new PositionsStored();
+    }
+
+    private static @Nullable Refused exceededLimit(Participation state, List<Pending> pending) {
+        if (state.groups().size() > MAX_GROUPS) {
+            return new Refused(
+                    ErrorCode.TRANSACTION_LIMIT_EXCEEDED,
+                    "a transaction can commit offsets of a partition for at most " + MAX_GROUPS + " groups",
+                    null);
+        }
+        return pending.size() > Position.MAX_PENDING
+                ? new Refused(
+                        ErrorCode.TRANSACTION_NOT_READY,
+                        Position.MAX_PENDING + " open transactions have offsets for the partition; retry",
+                        null)
+                : null;
+    }
+
+    /** The markers of this entry are applied by now, because parts precede commands. */
+    static CommandResult end(WriteMarkers command, ApplyContext context) {
+        Rows rows = context.rows();
+        boolean isComplete = true;
+        for (PartitionId id : command.partitions()) {
+            Partition partition = PartitionRow.find(rows, id);
+            if (partition == null) {
+                isComplete = false;
+                continue;
+            }
+            Participation known = OpenRows.get(rows, partition.handle(), command.producerId());
+            isComplete &= !known.needsMarker(command.number());
+            known.groups().forEach(group -> resolve(command, partition, group, context));
+            OpenRows.put(
+                    rows,
+                    partition.handle(),
+                    command.producerId(),
+                    known.ended(command.number(), context.timeMicros()));
+        }
+        return new MarkersWritten(isComplete);
+    }
+
+    /** Stores or discards the pending offset of a transaction, unless a later write has replaced it. */
+    private static void resolve(WriteMarkers command, Partition partition, UUID group, ApplyContext context) {
+        Position known = PositionRow.get(context.rows(), partition.handle(), group);
+        if (known == null) {
+            return;
+        }
+        Position next = known;
+        List<Pending> kept = new ArrayList<>();
+        for (Pending one : known.pending()) {
+            if (!one.belongsTo(command.producerId(), command.number())) {
+                kept.add(one);
+            } else if (command.commits()) {
+                kept.clear(); // a slow commit of an earlier offset must not move the position back
+                next = one.offset() < 0
+                        ? uncommitted(partition, context)
+                        : new Position(
+                                one.offset(),
+                                known.ownerEpoch(),
+                                known.owner(),
+                                one.leaderEpoch(),
+                                one.metadata(),
+                                context.timeMicros(),
+                                Position.Origin.COMMITTED);
+            }
+        }
+        PositionRow.put(context.rows(), partition.handle(), group, next.withPending(known.ownerEpoch(), kept));
+    }
+
+    private static Position uncommitted(Partition partition, ApplyContext context) {
+        return new Position(partition.logStart(), 0, null, -1, "", context.timeMicros(), Position.Origin.INITIAL);
+    }
+
+    static void expire(ExpireTransactions command, Rows rows) {
+        for (ProducerKey key : command.fences()) {
+            if (OpenRows.get(rows, key.partition(), key.producerId()).isIdleSince(command.beforeMicros())) {
+                OpenRows.delete(rows, key.partition(), key.producerId());
+            }
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.millrace.replication.write;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.record.Batches;
+import io.millrace.replication.Isolation;
+import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.ReplicatedLog.Proposal;
+import io.millrace.replication.ShardConfig;
+import io.millrace.replication.ShardListener;
+import io.millrace.replication.ShardRig;
+import io.millrace.replication.clean.Compaction;
+import io.millrace.replication.clean.Erasure;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.EntryResult;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardClock;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.storage.Extent;
+import io.millrace.storage.LogPosition;
+import io.millrace.storage.ShardLog;
+import io.millrace.storage.clean.Pace;
+import io.millrace.storage.index.MemoryPartitionIndex;
+import io.millrace.testing.ManualTime;
+import io.millrace.time.Time;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** A real shard in memory, without threads. The test decides when entries are proposed, applied and lost. */
+public final class SteppedShard {
+    private static final int MAX_IN_FLIGHT = 2;
+
+    public final MemoryPartitionIndex index = new MemoryPartitionIndex();
+    public final Shard shard;
+    private final List<ByteBuffer> payloads = new ArrayList<>();
+    private final WriteQueue queue = new WriteQueue(Long.MAX_VALUE, Integer.MAX_VALUE, () -> 0);
+    private final Deque<InFlight> inFlight = new ArrayDeque<>();
+    private final AppliedReads applied;
+    private final EntryAssembler assembler;
+    private final ShardClock clock;
+    private final Consumer<CommandResult> results;
+    private long term = 1;
+    private boolean isImmediate;
+
+    private record InFlight(EntryDraft entry, long number, Proposal proposal) {}
+
+    /** @param results receives the result of each applied command, also if its caller does not */
+    public SteppedShard(int id, ManualTime time, Consumer<CommandResult> results) {
+        this.results = results;
+        shard = new Shard(id, log(), index, ShardConfig.DEFAULT, Time.of(time, time), time, ShardListener.NONE);
+        applied = new AppliedReads(shard.table(), index);
+        assembler = new EntryAssembler(ShardConfig.DEFAULT, applied, applied::rows);
+        clock = new ShardClock(0, time.millis() * 1_000, time);
+        shard.start(clock, this::submit, assembler.attachments());
+    }
+
+    private ShardLog log() {
+        return (ShardLog) Proxy.newProxyInstance(
+                ShardLog.class.getClassLoader(),
+                new Class<?>[] {ShardLog.class},
+                (proxy, method, arguments) -> switch (method.getName()) {
+                    case "segmentBytes" -> 1L << 20;
+                    case "lend" -> null;
+                    case "read" -> read((Extent) arguments[0], (int) arguments[1], (ByteBuffer) arguments[2]);
+                    default -> throw new UnsupportedOperationException(method.getName());
+                });
+    }
+
+    private ByteBuffer read(Extent extent, int offset, ByteBuffer target) {
+        return target.put(payloads.get(extent.file() - 1).slice(extent.position() + offset, target.remaining()));
+    }
+
+    private void submit(WriteRequest request) {
+        assertThat(queue.offer(request)).isNull();
+        if (isImmediate) {
+            drain();
+        }
+    }
+
+    /** Runs a task that waits for its writes. */
+    public <T> T immediately(Supplier<T> task) {
+        isImmediate = true;
+        try {
+            return task.get();
+        } finally {
+            isImmediate = false;
+        }
+    }
+
+    /** Applies a command, after everything that is queued. */
+    public CommandResult execute(ShardCommand<?> command) {
+        return immediately(() -> shard.execute(command, 0)).join().result();
+    }
+
+    public void drain() {
+        while (queue.size() > 0 || !inFlight.isEmpty()) {
+            propose();
+            apply();
+        }
+    }
+
+    /** Puts the queued requests into an entry, unless too many are in flight. */
+    public void propose() {
+        if (queue.size() > 0 && inFlight.size() < MAX_IN_FLIGHT) {
+            EntryDraft entry = new EntryDraft(term, 0, clock.stamp());
+            var unused = assembler.fill(
+                    entry, queue, inFlight.isEmpty() ? null : inFlight.getLast().entry());
+            applied.refresh();
+            if (!entry.isEmpty()) {
+                inFlight.add(new InFlight(entry, assembler.seal(), entry.propose(0)));
+            }
+        }
+    }
+
+    /** Applies the oldest entry in flight, if there is one. */
+    public void apply() {
+        InFlight next = inFlight.poll();
+        if (next != null) {
+            EntryResult result = commit(next);
+            assembler.applied(next.number());
+            next.entry().succeed(result);
+        }
+    }
+
+    /** Begins a new term. The first entries in flight are committed, the others lost; all have an unknown outcome. */
+    public void elect(int committed) {
+        inFlight.stream().limit(committed).forEach(this::commit);
+        Fault unknown = Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "", "the leader has changed");
+        for (InFlight one : inFlight) {
+            one.entry().requests().forEach(request -> request.fail(unknown));
+            one.entry().undecided().forEach(request -> request.fail(unknown));
+        }
+        inFlight.clear();
+        var unused = assembler.reset();
+        term++;
+    }
+
+    private EntryResult commit(InFlight next) {
+        int bytes = (int) next.entry().payloadBytes();
+        ByteBuffer payload = ByteBuffer.allocate(bytes);
+        next.proposal().payload().forEach(payload::put);
+        payloads.add(payload);
+        int raftIndex = payloads.size();
+        EntryResult result = shard.machine()
+                .apply(
+                        term,
+                        raftIndex,
+                        next.proposal().body(),
+                        bytes == 0 ? null : new Extent(raftIndex, 0, bytes),
+                        new LogPosition(raftIndex, bytes));
+        result.results().forEach(results);
+        return result;
+    }
+
+    /** Returns the values that a client reads, which advances only by the batches that it receives. */
+    public List<String> values(PartitionId id, Isolation isolation, int maxBytes) {
+        PartitionStatus status = status(id);
+        List<String> values = new ArrayList<>();
+        for (long offset = status.logStart(); offset < isolation.end(status); ) {
+            ByteBuffer batches = shard.read(id, offset, maxBytes, isolation).batches();
+            if (!batches.hasRemaining()) {
+                throw new AssertionError("a reader cannot pass offset " + offset);
+            }
+            ShardRig.recordsOf(batches)
+                    .forEach(record ->
+                            values.add(new String(Objects.requireNonNull(record.value()), StandardCharsets.UTF_8)));
+            for (Batches.Batch batch : new Batches(batches)) {
+                offset = batch.header().lastOffset() + 1;
+            }
+        }
+        return values;
+    }
+
+    public PartitionStatus status(PartitionId id) {
+        return Objects.requireNonNull(shard.partition(id));
+    }
+
+    /** Runs a round of compaction that removes the tombstones and markers of the previous one. */
+    public void compact(PartitionId id) {
+        var unused = immediately(
+                () -> new Compaction(shard.batches(), id, new Compaction.Rules(0, 0, 0, true), 1_000, Pace.UNBOUNDED)
+                        .run(shard.nowMillis()));
+    }
+
+    /** Returns the number of erased records. */
+    public long erase(PartitionId id, String key) {
+        return immediately(() -> Erasure.step(
+                        shard.batches(),
+                        id,
+                        Erasure.Target.key(key.getBytes(StandardCharsets.UTF_8)),
+                        status(id).logStart(),
+                        status(id).logEnd(),
+                        Pace.UNBOUNDED))
+                .records();
+    }
+}
