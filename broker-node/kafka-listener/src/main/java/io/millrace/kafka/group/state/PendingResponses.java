@@ -54,7 +54,8 @@ final class PendingResponses {
     /** Returns the actions at the end of an event. */
     List<Action> flush(Supplier<ConsumerSnapshot> state, Action.@Nullable Response response, long now) {
         List<Action> actions = new ArrayList<>();
-        if (isChanged || retryAt <= now) {
+        boolean hasFailed = retryAt != Long.MAX_VALUE;
+        if (isChanged || retryAt <= now || (hasFailed && response != null)) {
             isChanged = false;
             retryAt = Long.MAX_VALUE;
             generation++;
