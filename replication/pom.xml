@@ -83,6 +83,9 @@
             <configuration>
               <includes>
                 <include>io/millrace/replication/local/*</include>
+                <include>io/millrace/replication/ShardRig*</include>
+                <include>io/millrace/replication/HeldLog*</include>
+                <include>io/millrace/replication/TestBatches*</include>
               </includes>
             </configuration>
           </execution>

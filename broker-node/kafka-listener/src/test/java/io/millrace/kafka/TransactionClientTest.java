@@ -158,6 +158,13 @@ class TransactionClientTest {
                 begin(producer, "native", "b");
                 producer.commitTransaction();
                 await().atMost(PATIENCE).until(() -> worked.contains("b"));
+                await().atMost(PATIENCE)
+                        .until(() -> client.queues()
+                                        .describe("work")
+                                        .partitions()
+                                        .get(0)
+                                        .pending()
+                                == 0);
             }
             assertThat(worked).containsExactly("a", "b");
             List<Long> offsets = new ArrayList<>();
