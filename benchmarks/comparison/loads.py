@@ -18,6 +18,9 @@ LOG = HOME / "logs" / "load.log"
 PERF_TEST_LEAD_IN_SECONDS = 5
 PREFETCH_BY_WORKLOAD = {"queue": 100, "queue-prefetch-1": 1}
 RESTART_SECONDS = 5
+SHARE_GROUP_MEGABYTES = 256
+# A tool's JVM lives for seconds, which its optimising compiler would take from the brokers.
+SHORT_LIVED_JAVA = [f"{JDK}java", "-Xms512m", "-Xmx512m", "-XX:TieredStopAtLevel=1"]
 
 Figures = dict[str, float]
 
@@ -40,6 +43,8 @@ class Load:
     def run(self, turn: Turn, seconds: float, max_megabytes: int) -> Figures:
         if turn.workload in PREFETCH_BY_WORKLOAD:
             return _perf_test(turn.cluster, PREFETCH_BY_WORKLOAD[turn.workload], max(1, round(seconds)))
+        if turn.workload == "share-group":
+            return self._share_group(turn)
         if turn.workload == "failover":
             return self._failover(replace(turn, workload="one-partition"))
         return self._on_topic(turn, turn.workload, millis=round(seconds * 1000), megabytes=max_megabytes)
@@ -55,15 +60,29 @@ class Load:
         time.sleep(RESTART_SECONDS)  # The broker rejoins.
         return figures
 
+    def _share_group(self, turn: Turn) -> Figures:
+        """One consumer of a new group reads and acknowledges a backlog. The tool's own rate includes the time to join."""
+        group = time.time_ns()
+        count = int(self._on_topic(turn, "prepare-share-group", group=group, megabytes=SHARE_GROUP_MEGABYTES)["count"])
+        java = [*SHORT_LIVED_JAVA, "-cp", f"{HOME}/lib/kafka/*", "org.apache.kafka.tools.ShareConsumerPerformance"]
+        source = ["--bootstrap-server", ",".join(turn.cluster.addresses("kafka")), "--topic", _topic(turn), "--group", str(group)]
+        output = ["--num-records", str(count), "--timeout", "120000", "--hide-header", "--show-detailed-stats", "--reporting-interval", "20"]
+        done = subprocess.run([*java, *source, *output], check=True, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300)
+        # Each line has: start, end, MB, MB/s, records/s, records so far, ms. The first is printed at the first record.
+        first, *_, total = (line.split(", ") for line in done.stdout.splitlines() if line.count(", ") == 6)
+        if int(total[5]) < count:
+            raise SystemExit(f"The share consumer of {turn.cluster.title} received {total[5]} of {count} records.")
+        join_millis = int(first[6].split()[0])
+        return {"rate": float(total[4]), "steady_rate": int(total[5]) * 1000 / (int(total[6]) - join_millis)}
+
     def _on_topic(self, turn: Turn, command: str, **parameters: int) -> Figures:
-        writer = "produce" if turn.workload == "replay" else turn.workload
         return self._call(
             command=command,
             client=turn.client,
             bootstrap=",".join(turn.cluster.addresses(turn.client.partition("-")[0])),
             authority=HOME / "certs/ca.pem" if turn.cluster.has_tls else "",
-            topic=f"{writer}.{turn.client}{'.flush' if turn.flushes else ''}",
-            partitions=1 if writer in ("one-at-a-time", "one-partition") else 6,
+            topic=_topic(turn),
+            partitions=1 if turn.workload in ("one-at-a-time", "one-partition") else 6,
             replicas=turn.cluster.brokers,
             flushes=turn.flushes,
             **parameters,
@@ -76,6 +95,11 @@ class Load:
         if not answer:
             raise SystemExit(f"The load generator failed on {request}:\n{LOG.read_text()}")
         return {name: float(value) for name, _, value in (pair.partition("=") for pair in answer.split())}
+
+
+def _topic(turn: Turn) -> str:
+    writer = "produce" if turn.workload == "replay" else turn.workload
+    return f"{writer}.{turn.client}{'.flush' if turn.flushes else ''}"
 
 
 @contextmanager
@@ -98,8 +122,7 @@ def _perf_test(cluster: Cluster, prefetch: int, seconds: int) -> Figures:
     uris = ",".join(f"amqp://{address}" for address in cluster.addresses("amqp"))
     total = PERF_TEST_LEAD_IN_SECONDS + seconds + 1
     with tempfile.NamedTemporaryFile("r", encoding="utf-8") as output:
-        # This JVM lives for seconds, which its optimising compiler would take from the brokers.
-        java = [f"{JDK}java", "-Xms512m", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-cp", f"{HOME}/lib/rabbitmq/*", "com.rabbitmq.perf.PerfTest"]
+        java = [*SHORT_LIVED_JAVA, "-cp", f"{HOME}/lib/rabbitmq/*", "com.rabbitmq.perf.PerfTest"]
         clients = ["--uris", uris, "--producers", "1", "--consumers", "10", "--confirm", "200", "--qos", str(prefetch)]
         messages = ["--queue", f"queue-{time.time_ns()}", "--quorum-queue", "--size", "1024", "--flag", "persistent"]
         duration = ["--time", str(total), "--output-file", output.name]

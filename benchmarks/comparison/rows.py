@@ -36,6 +36,11 @@ SMALL_WRITES = [
 ]
 BATCHES = _large_batches("batches", "produce", "Large batches", mb_per_s="MB/s", cpu_per_gb="CPU seconds per GB")
 REPLAY = _large_batches("replay", "replay", "Replay", mb_per_s="MB/s")
+TRANSACTIONS = [Row("transactions", "One producer, 100 records each: transactions/s", "transactions", "rate", "kafka", "kafka")]
+SHARE_GROUP = [
+    Row("share-group", "`ShareConsumerPerformance`: records/s", "share-group", "rate", "kafka", "kafka"),
+    Row("share-group", "`ShareConsumerPerformance`, after the first record: records/s", "share-group", "steady_rate", "kafka", "kafka"),
+]
 QUEUE = [
     Row("queue", "Ten consumers with prefetch 100: messages/s", "queue", "rate", "amqp", "amqp"),
     Row("queue", "Ten consumers with prefetch 100: median ms", "queue", "median_ms", "amqp", "amqp"),
@@ -56,7 +61,7 @@ class Setup:
 
 
 SETUPS = {
-    "cluster": Setup("Three brokers", 3, False, 480, [*SMALL_WRITES, *BATCHES, *REPLAY, *QUEUE, *FAILOVER]),
+    "cluster": Setup("Three brokers", 3, False, 480, [*SMALL_WRITES, *BATCHES, *REPLAY, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
     "standalone": Setup("One broker", 1, False, 160, SMALL_WRITES),
     "tls": Setup("Three brokers with TLS", 3, True, 300, BATCHES),
 }

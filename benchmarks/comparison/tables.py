@@ -19,8 +19,10 @@ class Column:
         return f"{self.cluster.title} with `flush.messages=1`" if self.flushes else self.cluster.title
 
     def turn(self, row: Row) -> Turn | None:
-        if self.flushes and row.workload in ("replay", "failover"):
+        if self.flushes and row.workload in ("replay", "share-group", "failover"):
             return None
+        if self.cluster.number and row.workload in ("transactions", "share-group"):
+            return None  # Another build may lack them.
         return Turn(self.cluster, row.client if self.cluster.system == "millrace" else row.rival_client, row.workload, self.flushes)
 
 
@@ -47,7 +49,7 @@ class Table:
     def print_rows(self, workload: str, results: dict[Turn, list[Figures]]) -> None:
         for row in (row for row in self.rows if row.workload == workload):
             values = {column: [each[row.figure] for each in results[turn]] if (turn := column.turn(row)) else [] for column in self.columns}
-            ratios = [[ours / theirs for ours, theirs in zip(values[self.columns[0]], values[build], strict=True) if theirs] for build in self.builds]
+            ratios = [[ours / theirs for ours, theirs in zip(values[self.columns[0]], values[build], strict=False) if theirs] for build in self.builds]
             _print_line([row.title, *map(_cell, [*values.values(), *ratios])])
 
 

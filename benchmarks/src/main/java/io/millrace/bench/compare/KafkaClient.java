@@ -8,12 +8,15 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +26,7 @@ final class KafkaClient implements Client {
     private final Map<String, Object> connection = new HashMap<>();
     private final Admin admin;
     private final KafkaProducer<byte[], byte[]> producer;
+    private final Map<String, KafkaProducer<byte[], byte[]>> transactional = new HashMap<>();
 
     KafkaClient(String bootstrap, @Nullable Path authority, Map<String, Object> producerSettings) {
         connection.put("bootstrap.servers", bootstrap);
@@ -92,8 +96,36 @@ final class KafkaClient implements Client {
         };
     }
 
+    /** Returns a task that commits these values in one transaction. */
+    Runnable transaction(String topic, List<byte[]> values) {
+        KafkaProducer<byte[], byte[]> sender = transactional.computeIfAbsent(topic, id -> {
+            Map<String, Object> settings = new HashMap<>(connection);
+            settings.put("transactional.id", id);
+            var created = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+            created.initTransactions();
+            return created;
+        });
+        return () -> {
+            sender.beginTransaction();
+            for (byte[] value : values) {
+                var unused = sender.send(new ProducerRecord<>(topic, value)); // the commit reports a failure
+            }
+            sender.commitTransaction();
+        };
+    }
+
+    /** Makes a new share group begin at the start of its topics. */
+    void startAtEarliest(String group) {
+        var earliest =
+                new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+        await(admin.incrementalAlterConfigs(
+                        Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(earliest)))
+                .all());
+    }
+
     @Override
     public void close() {
+        transactional.values().forEach(KafkaProducer::close);
         producer.close();
         admin.close();
     }

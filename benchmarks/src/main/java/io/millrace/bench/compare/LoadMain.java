@@ -74,6 +74,11 @@ public final class LoadMain {
             case "replay" -> workloads(request).replay(request.time(), request.number("megabytes"));
             case "one-at-a-time" -> workloads(request).oneAtATime(request.time());
             case "end-to-end" -> workloads(request).endToEnd(request.time());
+            case "transactions" -> workloads(request).transactions((KafkaClient) client(request), request.time());
+            case "prepare-share-group" -> {
+                ((KafkaClient) client(request)).startAtEarliest(request.text("group"));
+                yield Map.of("count", (double) workloads(request).fill(request.number("megabytes")));
+            }
             case "request-reply" -> RequestReply.measure(request.text("bootstrap"), request.time(), System::nanoTime);
             case "leader" -> Map.of("broker", (double) client(request).leader(request.text("topic")));
             case "kill" ->

@@ -2,6 +2,7 @@ package io.millrace.bench.compare;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** The workloads on one topic. Records have 1 KiB of random bytes. A workload fails if a record is not acknowledged. */
 final class Workloads implements AutoCloseable {
     private static final int RECORD_BYTES = 1024;
+    private static final int RECORDS_PER_TRANSACTION = 100;
     private static final long NANOS_BETWEEN_PACED_RECORDS = 1_000_000;
     private static final long BACKLOG_WAIT_NANOS = 5_000_000;
     private static final long MAX_DRAIN_NANOS = Duration.ofMinutes(1).toNanos();
@@ -62,12 +64,30 @@ final class Workloads implements AutoCloseable {
         return figures(sent, Map.of("mb_per_s", megabytesPerSecond(sent, start)));
     }
 
-    /** Fills the topic up to {@code minMegabytes}. Then reads it from its start, repeatedly if the time allows. */
-    Map<String, Double> replay(Duration time, int minMegabytes) {
+    /** Commits one transaction after the other. */
+    Map<String, Double> transactions(KafkaClient kafka, Duration time) {
+        Runnable commit = kafka.transaction(topic.name(), Collections.nCopies(RECORDS_PER_TRANSACTION, value));
+        long start = nanos.getAsLong();
+        long committed = 0;
+        for (; nanos.getAsLong() - start < time.toNanos(); committed++) {
+            commit.run();
+        }
+        return figures(
+                committed * RECORDS_PER_TRANSACTION, Map.of("rate", committed * 1e9 / (nanos.getAsLong() - start)));
+    }
+
+    /** Fills the topic up to {@code minMegabytes}, and returns the number of records that make up this size. */
+    long fill(int minMegabytes) {
         for (long records = stored.get(); records < recordsIn(minMegabytes); records++) {
             send(0, () -> {});
         }
         flush();
+        return recordsIn(minMegabytes);
+    }
+
+    /** Fills the topic. Then reads it from its start, repeatedly if the time allows. */
+    Map<String, Double> replay(Duration time, int minMegabytes) {
+        fill(minMegabytes);
         long start = nanos.getAsLong();
         AtomicLong read = new AtomicLong();
         while (nanos.getAsLong() - start < time.toNanos()) {
