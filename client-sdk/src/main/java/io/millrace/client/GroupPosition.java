@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param position the next offset to read, or -1 if the group has none
  * @param leaderEpoch the leader epoch of the record before the position, or -1 if unknown
  * @param committedAt the time of the commit, or null if there was none
+ * @param logEnd the end of the partition for this group, without open transactions and unread trailing markers
  */
 public record GroupPosition(
         TopicPartition topicPartition,

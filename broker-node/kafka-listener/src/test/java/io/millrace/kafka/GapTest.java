@@ -100,11 +100,26 @@ class GapTest {
         }
     }
 
+    @Test
+    void aReaderOfCommittedRecordsPassesAGapInFrontOfAnOpenTransaction() throws Exception {
+        try (KafkaBroker broker = KafkaBroker.start(directory);
+                KafkaProducer<String, String> producer =
+                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
+                var open = new TransactionClients(broker.clientConfig()).producer("open")) {
+            send(producer, "kept");
+            send(producer, "erased");
+            erase(broker, 1);
+            TransactionClients.begin(open, "t", "open");
+            assertThat(fetch(broker, 4, 1)).containsExactly("1 to 1, empty");
+        }
+    }
+
     /** Returns a description of each fetched batch. */
     private static List<String> fetch(KafkaBroker broker, int version, long offset) throws Exception {
         ApiMessage request = Requests.request(
                 ApiKeys.FETCH.id,
-                "{topics: [{topic: 't', partitions: [{fetchOffset: " + offset + ", partitionMaxBytes: 9000}]}]}");
+                "{isolationLevel: 1, topics: [{topic: 't', partitions: [{fetchOffset: " + offset
+                        + ", partitionMaxBytes: 9000}]}]}");
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
             FetchResponseData response =
                     (FetchResponseData) Requests.ask(socket, ApiKeys.FETCH.id, (short) version, request);

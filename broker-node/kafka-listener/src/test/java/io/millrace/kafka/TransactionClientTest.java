@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.StartPoint;
@@ -173,6 +174,36 @@ class TransactionClientTest {
                 return consumer.position(consumer.assignment().iterator().next()) == 8;
             });
             assertThat(offsets).containsExactly(0L, 6L);
+        }
+    }
+
+    @Test
+    @SuppressWarnings("try") // the worker only has to run
+    void markersCountNeitherAsLagNorTowardsTheLengthOfAQueue() throws Exception {
+        List<Long> worked = new CopyOnWriteArrayList<>();
+        try (var producer = clients.producer("counted");
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
+            for (int i = 0; i < 5; i++) {
+                begin(producer, "counted", "v");
+                producer.commitTransaction();
+            }
+            clients.awaitCommitted("counted", "v", "v", "v", "v", "v");
+            admin.alterConsumerGroupOffsets(
+                            "counted", Map.of(new TopicPartition("counted", 0), new OffsetAndMetadata(9)))
+                    .all()
+                    .get();
+            assertThat(client.positions().of("counted", "counted").get(0).lag()).hasValue(0);
+
+            client.queues()
+                    .create(
+                            "limited",
+                            "counted",
+                            true,
+                            QueueSettings.DEFAULT.withLimits(QueueLimits.NONE.withMaxMessages(3)));
+            try (var worker = client.work("limited").concurrency(1).handle(message -> worked.add(message.offset()))) {
+                await().atMost(PATIENCE).until(() -> worked.contains(8L));
+            }
+            assertThat(worked).containsExactly(4L, 6L, 8L);
         }
     }
 

@@ -34,6 +34,9 @@ public final class TrailingGap {
         if (stored < 0) {
             return KafkaRecords.of(gap);
         }
+        if (stored >= first && place.status().lastStableOffset() == last + 1) {
+            return KafkaRecords.of(gap); // it ends at an open transaction, which such a client would read
+        }
         int bytes = place.shard()
                 .readWithin(place.id(), stored, 0, Isolation.STORED)
                 .withheldBytes();

@@ -19,6 +19,7 @@ import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.call.WireBytes;
 import io.millrace.common.Faults;
+import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.v1.ClaimRequest;
@@ -175,6 +176,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
         PositionResult.Builder result = PositionResult.newBuilder().setPartition(number);
         if (answer instanceof Positions.Answer.Value<Positions.Standing> value) {
             Position position = value.value().position();
+            PartitionStatus status = value.value().status();
             return result.setPosition(position.offset())
                     .setOwnerEpoch(position.ownerEpoch())
                     .setOrigin(
@@ -187,8 +189,8 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                     .setLeaderEpoch(position.leaderEpoch())
                     .setMetadata(position.metadata())
                     .setCommittedAtMicros(value.value().committedAtMicros())
-                    .setLogStart(value.value().status().logStart())
-                    .setLogEnd(value.value().status().logEnd())
+                    .setLogStart(status.logStart())
+                    .setLogEnd(Math.max(status.backlogEnd(), Math.min(position.offset(), status.logEnd())))
                     .build();
         }
         return result.setPosition(-1)

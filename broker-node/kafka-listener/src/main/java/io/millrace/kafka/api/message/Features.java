@@ -26,6 +26,7 @@ public final class Features {
         add(response, METADATA_VERSION, LEVEL);
         if (formats >= Formats.THIRD) {
             add(response, TRANSACTION_VERSION, TRANSACTION_LEVEL);
+            add(response, "group.version", (short) 1);
         }
         return response.setFinalizedFeaturesEpoch(formats);
     }
