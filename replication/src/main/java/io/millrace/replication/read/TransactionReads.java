@@ -79,6 +79,6 @@ public record TransactionReads(GroupReads.Source source) {
     }
 
     private <T> T read(Function<Rows, T> query) {
-        return Objects.requireNonNull(source.<T>read(query::apply));
+        return Objects.requireNonNull(source.<T>read(query));
     }
 }
