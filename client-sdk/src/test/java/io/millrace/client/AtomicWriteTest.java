@@ -2,6 +2,7 @@ package io.millrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -77,6 +78,8 @@ class AtomicWriteTest {
                 MillraceClient client = Millrace.connect(ClientConfig.of(broker.address()).toBuilder()
                         .requestTimeout(Duration.ofMillis(300))
                         .build())) {
+            await().ignoreExceptions().untilAsserted(() -> write(client).send()); // connecting can exceed the timeout
+            broker.published.clear();
             for (int i = 0; i < 100; i++) {
                 broker.publishFaults.add(Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "", "lost"));
             }

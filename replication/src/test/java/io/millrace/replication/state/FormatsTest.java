@@ -394,6 +394,8 @@ class FormatsTest {
                         .map(Object::getClass)
                         .distinct())
                 .containsExactlyInAnyOrderElementsOf(Arrays.stream(ShardCommand.class.getPermittedSubclasses())
+                        // Each family of commands has its own golden file. That of transactions has the barrier.
+                        .filter(each -> !each.isInterface() && each != ShardCommand.ReadBarrier.class)
                         .map(each -> (Class<?>) each)
                         .toList());
     }
@@ -404,9 +406,9 @@ class FormatsTest {
         refuses(2, OwnershipRow.encode(OWNED), value -> OwnershipRow.decode(OWNED.partition(), value));
         refuses(2, InstanceRow.encode(INSTANCE), value -> InstanceRow.decode("host-1", value));
         refuses(2, SubscriptionRow.encode(EARLY), value -> SubscriptionRow.decode("later", value));
-        refuses(3, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
+        refuses(4, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
         refuses(2, CleaningRow.encode(CLEANED), CleaningRow::decode);
-        refuses(2, PositionRow.encode(POSITION), PositionRow::decode);
+        refuses(3, PositionRow.encode(POSITION), PositionRow::decode);
         refuses(2, ProducerRow.encode(PRODUCER), ProducerRow::decode);
     }
 
