@@ -44,4 +44,18 @@ public final class Batches implements Iterable<Batches.Batch> {
             }
         };
     }
+
+    /** Returns Kafka's control batch that ends a transaction. It has no sequence, so its producer's state stays. */
+    public static ByteBuffer marker(long producerId, short epoch, boolean commits, long timestampMillis) {
+        BatchBuilder builder = new BatchBuilder(2 * BatchHeader.SIZE);
+        // The value has a version and the coordinator epoch, which are both 0.
+        builder.append(0, new byte[] {0, 0, 0, (byte) (commits ? 1 : 0)}, new byte[Short.BYTES + Integer.BYTES]);
+        ByteBuffer batch = builder.build(Compression.NONE).slice();
+        BatchLayout.putShort(batch, BatchLayout.ATTRIBUTES, (short) (BatchLayout.TRANSACTIONAL | BatchLayout.CONTROL));
+        BatchLayout.putLong(batch, BatchLayout.PRODUCER_ID, producerId);
+        BatchLayout.putShort(batch, BatchLayout.PRODUCER_EPOCH, epoch);
+        BatchLayout.putLong(batch, BatchLayout.BASE_TIMESTAMP, timestampMillis);
+        BatchHeader.writeMaxTimestamp(batch, 0, timestampMillis);
+        return batch;
+    }
 }

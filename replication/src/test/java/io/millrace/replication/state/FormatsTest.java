@@ -63,7 +63,7 @@ class FormatsTest {
             1_700_000_000_123L,
             -77,
             100,
-            MarkerBounds.NONE);
+            Partition.MarkerBounds.NONE);
     /** As version 1 had it: the checksum begins where the row ends. */
     private static final Partition PARTITION_1 = new Partition(
             Histories.partition(3),
@@ -79,7 +79,7 @@ class FormatsTest {
             1_700_000_000_123L,
             RollingChecksum.START,
             120,
-            MarkerBounds.NONE);
+            Partition.MarkerBounds.NONE);
 
     private static final Producer PRODUCER = new Producer(
             (short) 3, 0, -1, List.of(new Producer.Batch(0, 4, 100, 77), new Producer.Batch(5, 5, 105, 88)));

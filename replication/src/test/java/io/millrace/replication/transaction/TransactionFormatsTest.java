@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.millrace.record.BatchValidator;
-import io.millrace.record.Markers;
+import io.millrace.record.Batches;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryHeader;
-import io.millrace.replication.state.MarkerBounds;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.Partition.MarkerBounds;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.TransactionTag;
@@ -56,7 +56,7 @@ class TransactionFormatsTest {
 
     @Test
     void bytesAreThoseOfTheGoldenFile() throws IOException {
-        ByteBuffer marker = Markers.of(7, (short) 2, true, 1000);
+        ByteBuffer marker = Batches.marker(7, (short) 2, true, 1000);
         List<String> lines = new ArrayList<>();
         lines.add("marker "
                 + HEX.formatHex(ByteString.copyFrom(marker.duplicate()).toByteArray()));

@@ -1,7 +1,7 @@
 package io.millrace.replication.state.row;
 
-import io.millrace.replication.state.MarkerBounds;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.Partition.MarkerBounds;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.RollingChecksum;
 import io.millrace.storage.Family;
