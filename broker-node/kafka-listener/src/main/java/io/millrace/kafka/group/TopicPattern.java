@@ -14,13 +14,27 @@ public final class TopicPattern {
     /** A counted repetition. After a group or a quotation it can contain other repetitions. */
     private static final Pattern REPETITION = Pattern.compile("(\\)|\\\\E)?\\{(?:\\d+,)?(\\d{1,8}),?\\}");
 
+    /** RE2/J compiles and matches groups recursively. Counting each as longer keeps it within a thread's stack. */
+    private static final String WEIGHTED_PARENTHESIS = "(".repeat(4);
+
+    private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[msU]*i");
+
+    /** RE2/J loops endlessly when it folds the case of some letters that are newer than its Unicode tables. */
+    private static final Pattern UNICODE = Pattern.compile("[^[:ascii:]]|\\\\x\\{");
+
     private TopicPattern() {}
 
     /** Returns why an expression is refused; null: it is valid. */
     public static @Nullable String error(String expression) {
-        if (expression.length() > MAX_EXPANDED_LENGTH || expandedLength(expression) > MAX_EXPANDED_LENGTH) {
+        if (expression.length() > MAX_EXPANDED_LENGTH
+                || expandedLength(expression.replace("(", WEIGHTED_PARENTHESIS)) > MAX_EXPANDED_LENGTH) {
             return "The subscription pattern exceeds " + MAX_EXPANDED_LENGTH
-                    + " characters when its repetitions are expanded. Shorten it, or replace {n,m} with * or +.";
+                    + " characters when its groups and repetitions are expanded. Shorten it, or replace {n,m} with * or +.";
+        }
+        if (IGNORES_CASE.matcher(expression).find()
+                && UNICODE.matcher(expression).find()) {
+            return "A subscription pattern that ignores case must not contain \\x{...} or non-ASCII characters."
+                    + " Remove them: topic names are ASCII.";
         }
         try {
             var unused = compile(expression);
