@@ -113,6 +113,8 @@ class ConsumerGroupClientTest {
             group.balanceAndRead();
             for (Map<String, Object> next : List.of(CONSUMER, classic)) {
                 group.start(next);
+                // The admin client tries one protocol after the other, and fails if the group is converted in between.
+                group.pollUntil(() -> !group.members.get(1).assignment().isEmpty());
                 group.pollUntil(() -> {
                     ConsumerGroupDescription now = describe(assignor);
                     return now.members().size() == 2 && now.groupState() == GroupState.STABLE;
