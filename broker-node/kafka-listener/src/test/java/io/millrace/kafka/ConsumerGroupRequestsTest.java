@@ -10,10 +10,14 @@ import io.millrace.client.StartAt;
 import io.millrace.kafka.GroupConnection.Member;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
@@ -22,10 +26,13 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Single requests of the consumer protocol, and what other APIs show of its groups. */
 @FullStage
@@ -140,6 +147,31 @@ class ConsumerGroupRequestsTest {
     }
 
     @Test
+    void aLostAssignmentIsRepeatedWithoutAFullHeartbeat() {
+        int lastSeen =
+                send(joining("lost", "a").setSubscribedTopicNames(List.of())).memberEpoch();
+        var plain = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId("lost")
+                .setMemberId("a")
+                .setMemberEpoch(lastSeen);
+        send(plain.duplicate().setSubscribedTopicNames(List.of(TOPIC)));
+        var lost = await().until(() -> send(plain), one -> one.memberEpoch() > lastSeen);
+        send(joining("lost", "b"));
+        await().until(() -> describe("lost").groupState().equals("Reconciling"));
+        assertThat(send(plain).assignment()).isNotNull().isEqualTo(lost.assignment());
+
+        var smaller = send(plain.setMemberEpoch(lost.memberEpoch())).assignment();
+        assertThat(send(plain).assignment()).isEqualTo(smaller).isNotEqualTo(lost.assignment());
+
+        var kept = smaller.topicPartitions().get(0);
+        var owned = new ConsumerGroupHeartbeatRequestData.TopicPartitions()
+                .setTopicId(kept.topicId())
+                .setPartitions(kept.partitions());
+        int epoch = send(plain.duplicate().setTopicPartitions(List.of(owned))).memberEpoch();
+        assertThat(send(plain.setMemberEpoch(epoch)).assignment()).isNull();
+    }
+
+    @Test
     void aStaticMemberIsReplacedOnlyAfterItHasLeft() {
         Member first = join(joining("static", "a").setInstanceId("pod"));
         expect(Errors.UNRELEASED_INSTANCE_ID, joining("static", "b").setInstanceId("pod"));
@@ -166,6 +198,19 @@ class ConsumerGroupRequestsTest {
         assertThat(kafka.ask(GroupConnection.joining("connect", 1).setProtocolType("connect"))
                         .errorCode())
                 .isEqualTo(Errors.INCONSISTENT_GROUP_PROTOCOL.code());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"own, NONE", "other, GROUP_ID_NOT_FOUND"})
+    void onlyUserDataOfTheAssignorPreventsAConversion(String userData, Errors error) {
+        var request = GroupConnection.joining(userData, 1);
+        var subscription = new Subscription(List.of(TOPIC), StandardCharsets.UTF_8.encode("own"));
+        request.protocols()
+                .forEach(one -> one.setMetadata(Utils.toArray(ConsumerProtocol.serializeSubscription(subscription))));
+        var assignment = new Assignment(List.of(), StandardCharsets.UTF_8.encode(userData));
+        assertThat(kafka.sync(kafka.join(request), Utils.toArray(ConsumerProtocol.serializeAssignment(assignment))))
+                .isEqualTo(Errors.NONE);
+        expect(error, joining(userData, "a"));
     }
 
     @Test

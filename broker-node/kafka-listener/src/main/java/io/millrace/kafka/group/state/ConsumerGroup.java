@@ -214,10 +214,14 @@ public final class ConsumerGroup implements KafkaGroup {
         }
         Entry entry = put(known, updated(known, beat), now);
         Holding before = entry.member().holding();
-        Holding after = reconcile(entry, beat.epoch(), beat::mayOwn, now);
-        boolean sendsAssignment = beat.isFull()
-                || beat.epoch() != before.epoch()
-                || !after.assigned().equals(before.assigned());
+        // A member would not report the release of a partition that it has never received.
+        boolean repeatsResponse = beat.epoch() != before.epoch() && beat.owned() == null;
+        Holding after = repeatsResponse ? before : reconcile(entry, beat.epoch(), beat::mayOwn, now);
+        boolean isChanged = !after.assigned().equals(before.assigned());
+        if (isChanged || beat.owned() != null) {
+            entry.isAcknowledged = beat.lists(after.assigned().keySet());
+        }
+        boolean sendsAssignment = beat.isFull() || isChanged || !entry.isAcknowledged;
         boolean isWaiting =
                 needsTarget() || (!entry.hasTarget() && after.revoking().isEmpty());
         return done(

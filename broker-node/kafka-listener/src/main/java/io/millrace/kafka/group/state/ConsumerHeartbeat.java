@@ -31,9 +31,15 @@ public record ConsumerHeartbeat(
     public static final int LEAVE = -1;
     public static final int LEAVE_TEMPORARILY = -2;
 
-    /** Whether all fields are set, as after an error or a lost response. */
+    /** Whether all fields are set, as in a join or after an error. */
     boolean isFull() {
         return rebalanceMillis >= 0 && (topics != null || pattern != null) && owned != null;
+    }
+
+    boolean lists(Set<NamedPartition> partitions) {
+        return owned != null
+                && owned.size() == partitions.size()
+                && partitions.stream().allMatch(this::mayOwn);
     }
 
     boolean mayOwn(NamedPartition partition) {

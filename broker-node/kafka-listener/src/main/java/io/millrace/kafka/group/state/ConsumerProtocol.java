@@ -28,7 +28,7 @@ public final class ConsumerProtocol {
     private ConsumerProtocol() {}
 
     /** @param owned the partitions that a cooperative member continues to read while it joins */
-    record Subscribed(Set<String> topics, Map<String, Set<Integer>> owned) {
+    record Subscribed(Set<String> topics, ByteString userData, Map<String, Set<Integer>> owned) {
         boolean owns(NamedPartition partition) {
             return owned.getOrDefault(partition.topic(), Set.of()).contains(partition.number());
         }
@@ -51,17 +51,20 @@ public final class ConsumerProtocol {
         try {
             short version = in.getShort();
             Set<String> topics = names(in);
-            int userData = Math.max(0, in.getInt());
-            in.position(in.position() + userData);
+            ByteString userData = userData(in);
             // Some clients write their assignor's version, with the fields of version 0.
-            return new Subscribed(topics, version >= 1 && in.hasRemaining() ? partitions(in) : Map.of());
+            return new Subscribed(topics, userData, version >= 1 && in.hasRemaining() ? partitions(in) : Map.of());
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             return null;
         }
     }
 
-    /** Returns the partitions by topic; null: the bytes are malformed, or contain user data. */
-    static @Nullable Map<String, Set<Integer>> readAssignment(ByteString bytes) {
+    /**
+     * Returns the partitions by topic; null: the bytes are malformed, or contain user data of the assignor.
+     *
+     * @param ownUserData that of the member's subscription, which librdkafka copies into the assignment
+     */
+    static @Nullable Map<String, Set<Integer>> readAssignment(ByteString bytes, ByteString ownUserData) {
         if (bytes.isEmpty()) {
             return Map.of();
         }
@@ -69,7 +72,8 @@ public final class ConsumerProtocol {
         try {
             in.getShort();
             Map<String, Set<Integer>> partitions = partitions(in);
-            return in.getInt() > 0 ? null : partitions;
+            ByteString userData = userData(in);
+            return userData.isEmpty() || userData.equals(ownUserData) ? partitions : null;
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             return null;
         }
@@ -89,6 +93,10 @@ public final class ConsumerProtocol {
         });
         out.writeInt(-1); // no user data
         return out.toByteArray();
+    }
+
+    private static ByteString userData(ByteBuffer in) {
+        return ByteString.copyFrom(in, length(Math.max(0, in.getInt()), in.remaining()));
     }
 
     private static Set<String> names(ByteBuffer in) {

@@ -26,6 +26,9 @@ final class ConsumerRoster {
         private boolean hasTarget;
         long lastRequest;
 
+        /** Whether the member has listed exactly its assigned partitions. Until then, each response repeats them. */
+        boolean isAcknowledged;
+
         /** When the member is removed, unless it has released partitions, or has joined or synced if it is classic. */
         long deadline = NEVER;
 

@@ -64,8 +64,7 @@ public record Holding(
     boolean accepts(int ofEpoch, @Nullable Set<PartitionId> owned) {
         return ofEpoch == epoch
                 || (ofEpoch == previousEpoch
-                        && owned != null
-                        && heldSince(epoch).containsAll(owned));
+                        && (owned == null || heldSince(epoch).containsAll(owned)));
     }
 
     boolean mayCommit(int ofEpoch, Collection<PartitionId> partitions) {

@@ -17,15 +17,22 @@ public final class Migration {
      * Returns the state in which a consumer group continues a group that is not rebalancing.
      *
      * @return null: the members are no consumers, or depend on their own assignor, whose assignments overlap or contain
-     *     user data
+     *     its user data
      */
     public static @Nullable ConsumerSnapshot convert(ClassicGroup group, TopicLookup topics) {
         Snapshot classic = group.snapshot();
         int epoch = classic.generation();
         Set<NamedPartition> held = new HashSet<>();
         List<Set<NamedPartition>> assignments = new ArrayList<>();
+        List<ConsumerProtocol.Subscribed> subscriptions = new ArrayList<>();
         for (Snapshot.Member one : classic.members()) {
-            Map<String, Set<Integer>> numbers = ConsumerProtocol.readAssignment(one.assignment());
+            ConsumerProtocol.Subscribed subscribed =
+                    ConsumerProtocol.readSubscription(one.metadata(classic.protocol()));
+            if (subscribed == null) {
+                return null;
+            }
+            Map<String, Set<Integer>> numbers =
+                    ConsumerProtocol.readAssignment(one.assignment(), subscribed.userData());
             if (numbers == null || !classic.protocolType().equals(ConsumerProtocol.TYPE)) {
                 return null;
             }
@@ -35,14 +42,11 @@ public final class Migration {
             }
             held.addAll(assigned);
             assignments.add(assigned);
+            subscriptions.add(subscribed);
         }
         List<ConsumerMember> members = new ArrayList<>();
         for (Snapshot.Member one : classic.members()) {
-            ConsumerProtocol.Subscribed subscribed =
-                    ConsumerProtocol.readSubscription(one.metadata(classic.protocol()));
-            if (subscribed == null) {
-                return null;
-            }
+            ConsumerProtocol.Subscribed subscribed = subscriptions.get(members.size());
             // Between the two rounds of a cooperative rebalance, a member still reads partitions that are not assigned.
             Set<NamedPartition> revoking = existing(subscribed.owned(), topics);
             revoking.removeIf(held::contains);

@@ -167,7 +167,7 @@ final class ConsumerGroupModel {
     }
 
     private void disturb(SimulatedConsumer client) {
-        switch (random.nextInt(20)) {
+        switch (random.nextInt(23)) {
             case 0, 1 -> {
                 if (clients.stream().filter(one -> one.isRunning).count() < 4) {
                     start(random.nextBoolean() ? Kind.CONSUMER : any(List.of(Kind.EAGER, Kind.COOPERATIVE)));
@@ -176,6 +176,7 @@ final class ConsumerGroupModel {
             case 2 -> client.stop(++numbers, random.nextInt(4) > 0);
             case 3 -> client.subscribe(someTopics());
             case 4, 5, 6 -> client.timeOut();
+            case 20, 21, 22 -> client.missResponse();
             case 7 -> {
                 client.sent.clear();
                 client.timeOut();
@@ -286,7 +287,10 @@ final class ConsumerGroupModel {
         Map<String, Set<Integer>> byName = assigned.stream()
                 .collect(Collectors.groupingBy(
                         NamedPartition::topic, Collectors.mapping(NamedPartition::number, Collectors.toSet())));
-        check(byName.equals(ConsumerProtocol.readAssignment(synced.assignment())), Invariant.STORED, synced);
+        check(
+                byName.equals(ConsumerProtocol.readAssignment(synced.assignment(), ByteString.EMPTY)),
+                Invariant.STORED,
+                synced);
         Map<NamedPartition, Integer> granted = grant(client, assigned);
         return () -> client.assigned(granted);
     }

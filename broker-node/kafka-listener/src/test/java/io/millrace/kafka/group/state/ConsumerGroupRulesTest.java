@@ -77,10 +77,10 @@ class ConsumerGroupRulesTest {
                         "ofEpoch == previousEpoch",
                         "false"),
                 rule(
-                        "a full heartbeat gets the assignment",
+                        "an assignment is repeated until it is acknowledged",
                         Invariant.PROGRESS,
                         "ConsumerGroup",
-                        "beat.isFull()",
+                        "!entry.isAcknowledged",
                         "false"),
                 rule(
                         "a revocation has a deadline",

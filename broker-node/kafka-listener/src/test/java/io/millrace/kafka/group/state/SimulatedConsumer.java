@@ -67,6 +67,7 @@ final class SimulatedConsumer {
     private Next next = Next.JOIN;
     private boolean sendsAll = true;
     private boolean sendsOwned;
+    private @Nullable ConsumerHeartbeat lastBeat;
 
     SimulatedConsumer(Kind kind, String name, String instance, Set<String> topics, String assignor) {
         this.kind = kind;
@@ -86,6 +87,16 @@ final class SimulatedConsumer {
         response = null;
         sendsAll = true;
         next = Next.JOIN;
+    }
+
+    /** Times out as librdkafka does: the next heartbeat has only the fields of the unanswered one. */
+    void missResponse() {
+        if (awaited != 0 && lastBeat != null) {
+            awaited = 0;
+            response = null;
+            sendsAll |= lastBeat.isFull();
+            sendsOwned |= lastBeat.owned() != null;
+        }
     }
 
     /** Stops reading the partitions that are not assigned any more. */
@@ -143,6 +154,7 @@ final class SimulatedConsumer {
                         id, instance, "", "", ofEpoch, REBALANCE_MILLIS, topics, pattern, assignor, null, ids)
                 : new ConsumerHeartbeat(
                         id, instance, "", "", ofEpoch, -1, null, null, null, null, sendsOwned ? ids : null);
+        lastBeat = beat;
         sendsAll = false;
         sendsOwned = false;
         sent.add((group, now) -> ((ConsumerGroup) group).heartbeat(request, beat, now));
