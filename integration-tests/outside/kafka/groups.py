@@ -1,67 +1,19 @@
 """The scenarios of show/kafka-groups.sh. Usage: groups.py SCENARIO PORT NEW-DIRECTORY"""
 
 import json
-import os
 import re
 import signal
-import subprocess
-import sys
 import time
 from collections import Counter
-from collections.abc import Callable
-from pathlib import Path
-from typing import Any
 
-SCENARIO, PORT, OUT = sys.argv[1], int(sys.argv[2]), Path(sys.argv[3])
-HERE = Path(__file__).parent
-JAVA = ["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{HERE}/lib/*"]
-KAFKA = ",".join(f"127.0.0.1:{PORT + 10 * broker + 5}" for broker in range(3))
+from cluster import HERE, JAVA, KAFKA, SCENARIO, Process, brokers, cluster, processes, run, tool, until
+
 TOPIC, GROUP, PARTITIONS = "orders", "readers", 32
 CONSUMER = ["--group-protocol", "consumer"]
-TIMEOUT_SECONDS = 150
-processes: list["Process"] = []
-
-
-def tool(name: str, *arguments: str) -> list[str]:
-    return [*JAVA, f"org.apache.kafka.tools.{name}", "--bootstrap-server", KAFKA, *arguments]
-
-
-def run(*command: str, text: str = "") -> str:
-    result = subprocess.run(command, input=text, capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
-    assert result.returncode == 0, result
-    return result.stdout
 
 
 def group_command(*arguments: str) -> str:
     return run(*tool("consumer.group.ConsumerGroupCommand", "--group", GROUP, *arguments))
-
-
-def until(what: str, condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + TIMEOUT_SECONDS
-    while not condition():
-        for one in processes:
-            assert one.stopped_at or one.process.poll() is None, f"a process failed: {one.log.read_text()[-2000:]}"
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(0.5)
-
-
-class Process:
-    """A background process that prints events as JSON lines."""
-
-    def __init__(self, command: list[str]) -> None:
-        self.log = OUT / f"{len(processes)}.log"
-        self.stopped_at = 0.0
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
-        processes.append(self)
-
-    def events(self, prefix: str) -> list[dict[str, Any]]:
-        return [json.loads(line) for line in self.log.read_text().split("\n")[:-1] if f'"name":"{prefix}' in line]
-
-    def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
-        self.process.send_signal(how)
-        self.process.wait(TIMEOUT_SECONDS)
-        self.stopped_at = time.time() * 1000
 
 
 class Member(Process):
@@ -133,7 +85,7 @@ def failures() -> None:
     balance(members)
     before = [one.current() for one in members]
     coordinator = re.findall(r"\((\d+)\)", group_command("--describe", "--state"))[0]
-    os.kill(json.loads((OUT / f"data/broker-{coordinator}/ready").read_text())["pid"], signal.SIGKILL)
+    brokers[int(coordinator) - 1].stop(signal.SIGKILL)
     await_commits(members)
     until("a stable group", lambda: "Stable" in group_command("--describe", "--state"))
     assert [one.current() for one in members] == before
@@ -206,19 +158,9 @@ def migration() -> None:
 
 
 def main() -> None:
-    OUT.mkdir()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    os.environ["MILLRACE_BOOTSTRAP"] = f"127.0.0.1:{PORT}"
-    try:
-        options = ["--nodes", "3", "--port", str(PORT), "--kafka", "--data", f"{OUT}/data"]
-        cluster = Process(["./millrace", "cluster", "local", *options])
-        until("the cluster", lambda: "bootstrap.servers" in cluster.log.read_text())
+    with cluster():
         run("./millrace", "topic", "create", TOPIC, "--partitions", str(PARTITIONS))
         {"failures": failures, "features": features, "migration": migration}[SCENARIO]()
-    finally:
-        for one in processes[1:]:
-            one.stop(signal.SIGKILL)
-        processes[0].stop()
 
 
 if __name__ == "__main__":
