@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import count
+from math import inf
 from pathlib import Path
 from typing import Any
 
@@ -23,10 +24,12 @@ AMQP_PORT = PORT + 6
 TIMEOUT_SECONDS = 150
 processes: list["Process"] = []
 brokers: list["Broker"] = []
+unexpected_exits: list[Path] = []
 
 
 def java(project: Path, heap: str = "128m") -> list[str]:
-    return ["java", f"-Xmx{heap}", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{project}/lib/*"]
+    options = [f"-Xmx{heap}", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Djava.io.tmpdir={OUT}"]
+    return ["java", *options, "-cp", f"{project}/lib/*:{OUT}/classes"]
 
 
 JAVA = java(HERE)
@@ -52,11 +55,12 @@ def until(what: str, condition: Callable[[], bool], seconds: float = TIMEOUT_SEC
 
 
 class Process:
-    """A background process. It must keep running, unless its last output matches `may_exit`: then it is restarted."""
+    """A background process. A service must keep running, unless its last output matches `may_exit`: then it is restarted."""
 
-    def __init__(self, command: list[str], may_exit: str = "") -> None:
+    def __init__(self, command: list[str], may_exit: str = "", is_service: bool = True) -> None:
         self.command = command
         self.may_exit = may_exit
+        self.is_service = is_service
         self.log = OUT / f"{len(processes)}.log"
         self.start()
         processes.append(self)
@@ -72,9 +76,14 @@ class Process:
         return self.log.read_bytes()[self.log_start :].decode(errors="replace")
 
     def supervise(self) -> None:
-        if not self.stopped_at and self.process.poll() is not None:
+        if self.is_service and not self.stopped_at and self.process.poll() is not None:
             last = self.output()[-6000:]
-            assert self.may_exit and re.search(self.may_exit, last), f"a process failed: {last}"
+            assert self.may_exit, f"a process failed: {last}"
+            if not re.search(self.may_exit, last):
+                # The run continues, so that it also shows whether records were lost.
+                unexpected_exits.append(self.log)
+                print(f"unexpected exit in {self.log}: {last[-1000:]}")
+                assert len(unexpected_exits) < 5
             self.start()
 
     def events(self, prefix: str) -> list[dict[str, Any]]:
@@ -126,12 +135,12 @@ def await_brokers() -> None:
     until("the brokers", lambda: all(one.ready.exists() for one in brokers))
 
 
-def inject_faults(minutes: float, clients: Sequence[Process], progress: Callable[[], int]) -> None:
-    """Kills or pauses a random broker or client at a time. The work must advance after every second fault."""
+def inject_faults(minutes: float, clients: Sequence[Process], progress: Callable[[], int], total: float = inf) -> None:
+    """Kills or pauses a random broker or client at a time. After every second fault, `progress` must rise or be `total`."""
 
     def await_progress() -> None:
         before = progress()
-        until("the clients to make progress", lambda: progress() > before)
+        until("the clients to make progress", lambda: progress() >= min(before + 1, total))
 
     await_progress()
     start = time.monotonic()
@@ -167,6 +176,7 @@ def cluster() -> Iterator[None]:
         brokers.extend(Broker(number, port) for number, port in enumerate(PORTS, 1))
         await_brokers()
         yield
+        assert not unexpected_exits, unexpected_exits
     finally:
         for one in processes:
             one.stop(signal.SIGKILL)
