@@ -9,7 +9,7 @@ from cluster import KAFKA, TIMEOUT_SECONDS, Process, inject_faults, until
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-MINUTES = float(sys.argv[4])
+MINUTES = float(sys.argv[4]) if len(sys.argv) > 4 else 2
 CLIENT = {"bootstrap.servers": KAFKA, "log_level": 0, "reconnect.backoff.max.ms": 1000}
 PARTITIONS, KEYS = 8, 400
 

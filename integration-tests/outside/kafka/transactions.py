@@ -1,4 +1,4 @@
-"""The scenarios of show/transactions.sh. Usage: transactions.py SCENARIO PORT NEW-DIRECTORY MINUTES [RELEASED-CHECKOUT...]"""
+"""The scenarios of show/transactions.sh. Usage: transactions.py SCENARIO PORT NEW-DIRECTORY [MINUTES [RELEASED-CHECKOUT...]]"""
 
 import json
 import re
