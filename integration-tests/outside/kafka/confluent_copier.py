@@ -11,6 +11,9 @@ producer = Producer(client | {"transactional.id": sys.argv[2], "transaction.time
 consumer = Consumer(client | {
     "group.id": "confluent", "enable.auto.commit": False, "auto.offset.reset": "earliest", "session.timeout.ms": 10_000,
 })
+# The records that are not committed yet, and the group metadata under which they were read.
+batch: list[Message] = []
+membership = b""
 
 
 def retry(call: Callable[..., None], *arguments: object) -> None:
@@ -22,7 +25,7 @@ def retry(call: Callable[..., None], *arguments: object) -> None:
                 raise
 
 
-def copy(batch: list[Message]) -> bool:
+def copy() -> bool:
     """Returns whether the transaction was committed."""
     producer.begin_transaction()
     for one in batch:
@@ -42,8 +45,6 @@ def rebalanced(*_: object) -> None:
     membership = consumer.consumer_group_metadata()
 
 
-batch: list[Message] = []
-membership = b""
 retry(producer.init_transactions)
 consumer.subscribe(["input"], on_assign=rebalanced, on_revoke=rebalanced)
 while True:
@@ -51,5 +52,5 @@ while True:
         if message.error():
             raise KafkaException(message.error())
         batch.append(message)
-    if batch and copy(batch):
+    if batch and copy():
         batch.clear()

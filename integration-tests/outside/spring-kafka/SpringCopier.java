@@ -52,7 +52,7 @@ public final class SpringCopier {
             Map<String, Object> config, KafkaTemplate<String, String> template) {
         ContainerProperties properties = new ContainerProperties("input");
         properties.setKafkaAwareTransactionManager(new KafkaTransactionManager<>(template.getProducerFactory()));
-        // Otherwise Spring skips the records of a transaction that has timed out.
+        // After a transaction has timed out, a new process continues at the committed offsets.
         properties.setStopContainerWhenFenced(true);
         properties.setMessageListener((BatchMessageListener<String, String>) records -> {
             records.forEach(one -> template.send("output", one.partition(), one.key(), one.value()));
