@@ -61,7 +61,8 @@ public final class FlinkCopier {
                 .setRecordSerializer(KafkaRecordSerializationSchema.<String>builder()
                         .setTopic("output")
                         .setValueSerializationSchema(new SimpleStringSchema())
-                        .setPartitioner((String record, byte[] key, byte[] value, String topic, int[] all) -> partition(record))
+                        .setPartitioner(
+                                (String record, byte[] key, byte[] value, String topic, int[] all) -> partition(record))
                         .build())
                 .build();
     }
@@ -70,7 +71,8 @@ public final class FlinkCopier {
         try (Stream<Path> files = Files.walk(checkpoints)) {
             return files.filter(file -> file.endsWith("_metadata"))
                     .map(Path::getParent)
-                    .max(Comparator.comparing(one -> Long.parseLong(one.getFileName().toString().replace("chk-", ""))));
+                    .max(Comparator.comparing(
+                            one -> Long.parseLong(one.getFileName().toString().replace("chk-", ""))));
         }
     }
 }

@@ -43,10 +43,11 @@ public final class ReleasedReaders {
 
     private static boolean isGroupAtEnd(MillraceClient client, String group, Map<TopicPartition, Long> lastOffsets) {
         if (client.groups().list().groups().stream().noneMatch(one -> one.name().equals(group))) {
- return false;
-}
+            return false;
+        }
         var positions = client.groups().describe(group).partitions();
-        return positions.size() == lastOffsets.size() && positions.stream().allMatch(one -> one.position() > lastOffsets.get(one.topicPartition()));
+        return positions.size() == lastOffsets.size()
+                && positions.stream().allMatch(one -> one.position() > lastOffsets.get(one.topicPartition()));
     }
 
     /** Returns the offset of the last record of each partition. */
@@ -58,16 +59,17 @@ public final class ReleasedReaders {
             var ends = consumer.endOffsets(consumer.assignment());
             while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
                 consumer.poll(Duration.ofMillis(200)).forEach(one -> {
- print("consumer", one.value());
- lastOffsets.put(one.topicPartition(), one.offset());
-});
+                    print("consumer", one.value());
+                    lastOffsets.put(one.topicPartition(), one.offset());
+                });
             }
         }
         return lastOffsets;
     }
 
     private static void subscribe(String broker) {
-        var channel = Grpc.newChannelBuilder(broker, InsecureChannelCredentials.create()).build();
+        var channel = Grpc.newChannelBuilder(broker, InsecureChannelCredentials.create())
+                .build();
         Metadata forward = new Metadata();
         forward.put(Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER), "true");
         FetchServiceGrpc.newBlockingStub(channel)
@@ -77,7 +79,8 @@ public final class ReleasedReaders {
                         .setFrom(StartPoint.newBuilder().setStart(true))
                         .setStopAtEnd(true)
                         .build())
-                .forEachRemaining(response -> response.getRecordsList().forEach(one -> print("Subscribe", one.getValue().toByteArray())));
+                .forEachRemaining(response -> response.getRecordsList()
+                        .forEach(one -> print("Subscribe", one.getValue().toByteArray())));
         channel.shutdownNow();
     }
 

@@ -73,7 +73,8 @@ public final class SpringCopier {
         container.setAfterRollbackProcessor(
                 new DefaultAfterRollbackProcessor<>(new FixedBackOff(0, FixedBackOff.UNLIMITED_ATTEMPTS)));
         container.setApplicationEventPublisher(event -> {
-            if (event instanceof ConsumerStoppedEvent stopped && stopped.getReason() != ConsumerStoppedEvent.Reason.NORMAL) {
+            if (event instanceof ConsumerStoppedEvent stopped
+                    && stopped.getReason() != ConsumerStoppedEvent.Reason.NORMAL) {
                 System.out.println("The consumer stopped: " + stopped.getReason());
                 Runtime.getRuntime().halt(1);
             }
