@@ -228,14 +228,16 @@ def released_readers() -> None:
     producer = add_uncommitted_tail("output")
     for checkout in map(Path, sys.argv[5:]):
         source = OUTSIDE / "released/ReleasedReaders.java"
-        readers = Process([*java(checkout / "deploy/target", "256m"), str(source), f"127.0.0.1:{PORT}", checkout.name], is_service=False)
+        released = java(checkout / "deploy/target", "256m")
+        readers = Process([*released, str(source), f"127.0.0.1:{PORT}", checkout.name], is_service=False)
         assert readers.process.wait(TIMEOUT_SECONDS + 30 * MINUTES) == 0, readers.output()[-2000:]
         for kind in "consumer", "group", "Subscribe", "worker":
             values = re.findall(rf"(?m)^{kind} (.*)", readers.output())
             print(f"{checkout.name}, {kind}: {len(values)} records")
             # Groups and queues deliver at least once.
             assert sorted(set(values) if kind in ("group", "worker") else values) == expected
-        lines = run(f"{checkout}/millrace", "consume", "output", "--group", f"{checkout.name}-cli", "--format", "json").splitlines()
+        cli = [*released, "-Dlogback.configurationFile=io/millrace/cli/logback.xml", "io.millrace.cli.Main"]
+        lines = run(*cli, "consume", "output", "--group", f"{checkout.name}-cli", "--format", "json").splitlines()
         print(f"{checkout.name}, millrace consume --group: {len(lines)} records")
         assert sorted(json.loads(line)["value"] for line in lines) == expected
     producer.abort_transaction(TIMEOUT_SECONDS)
