@@ -237,6 +237,7 @@ class ProducerTest {
         broker.script((topic, partition, attempt) -> new FakeBroker.Act.Silence(false));
         ProducerConfig config = ProducerConfig.builder()
                 .bufferBytes(1 << 20)
+                .batchBytes(16 << 10) // a batch takes its whole size from the buffer, however early it is sent
                 .maxBlock(Duration.ofMillis(100))
                 .build();
         Producer producer = client.newProducer(config);
