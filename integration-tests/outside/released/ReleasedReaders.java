@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /**
  * Prints the topic output with each kind of reader of a released client, and exits when all have reached the end.
@@ -29,15 +30,23 @@ public final class ReleasedReaders {
             Map<TopicPartition, Long> lastOffsets = consume(client);
             subscribe(args[0]);
             client.subscribe(TOPIC).group(name).from(StartAt.start()).handle(one -> print("group", one.value()));
-            while (!isGroupAtEnd(client, name, lastOffsets)) {
-                Thread.sleep(200);
-            }
+            awaitEnd("group", () -> isGroupAtEnd(client, name, lastOffsets));
             client.queues().create(name, TOPIC, true, QueueSettings.DEFAULT);
             client.work(name).concurrency(64).handle(one -> print("worker", one.value()));
-            while (!client.queues().describe(name).partitions().stream()
-                    .allMatch(one -> one.problem().isEmpty() && one.acked() > 0 && one.pending() == 0)) {
-                Thread.sleep(200);
+            awaitEnd(
+                    "queue",
+                    () -> client.queues().describe(name).partitions().stream()
+                            .allMatch(one -> one.problem().isEmpty() && one.acked() > 0 && one.pending() == 0));
+        }
+    }
+
+    private static void awaitEnd(String reader, BooleanSupplier isAtEnd) throws InterruptedException {
+        long deadline = System.nanoTime() + Duration.ofMinutes(5).toNanos();
+        while (!isAtEnd.getAsBoolean()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new AssertionError("The " + reader + " has not reached the end within 5 minutes.");
             }
+            Thread.sleep(200);
         }
     }
 
