@@ -34,11 +34,8 @@ record AddToTransaction(KafkaCore core) {
         for (AddPartitionsToTxnTopic wanted : request.v3AndBelowTopics()) {
             AddPartitionsToTxnTopicResult results = new AddPartitionsToTxnTopicResult().setName(wanted.name());
             response.resultsByTopicV3AndBelow().add(results);
-            short refusal = !mayWrite
-                    ? KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-                    : call.caller().mayOrReport(Operation.WRITE, Resource.topic(wanted.name()))
-                            ? KafkaError.NONE
-                            : KafkaError.TOPIC_AUTHORIZATION_FAILED;
+            short refusal =
+                    mayWrite ? authorize(call, wanted.name()) : KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             Topic topic = refusal == KafkaError.NONE ? core.topic(call, wanted.name()) : null;
             for (int number : new LinkedHashSet<>(wanted.partitions())) {
                 var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(number);
@@ -67,6 +64,12 @@ record AddToTransaction(KafkaCore core) {
             accepted.forEach(one -> one.setPartitionErrorCode(error));
             return response;
         });
+    }
+
+    private static short authorize(Call call, String topic) {
+        return call.caller().mayOrReport(Operation.WRITE, Resource.topic(topic))
+                ? KafkaError.NONE
+                : KafkaError.TOPIC_AUTHORIZATION_FAILED;
     }
 
     /** Adds no participant: offsets are stored with their partitions, which TxnOffsetCommit names. */
