@@ -19,16 +19,21 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueDescription;
 import io.millrace.client.QueueReason;
 import io.millrace.client.QueueRewind;
+import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.StartAt;
+import io.millrace.client.TopicPartition;
 import io.millrace.testing.FullStage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What people order of a work queue, with a real broker: pause, park, rewind, purge, and messages that are moved or given up. */
 @Timeout(120)
@@ -111,6 +116,35 @@ class QueueOrdersTest {
             await().atMost(SOON).until(() -> seen.containsAll(List.of(100, 300, 499)));
         }
         assertThat(seen).doesNotContain(99);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void recordsThatAreDeletedWhileTheyWaitAreSkipped(boolean erases, Sandbox millrace, MillraceClient client)
+            throws Exception {
+        String topic = millrace.topic("jobs", 1);
+        String queue = millrace.name("work");
+        client.queues().create(queue, topic, true, QueueSettings.DEFAULT);
+        publish(client, topic, 0, 4, 1);
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch deleted = new CountDownLatch(1);
+        ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
+        try (QueueWorker worker = client.work(queue).handle(message -> {
+            begun.countDown();
+            deleted.await();
+            seen.add(number(message));
+        })) {
+            begun.await(); // the others have the same key, and wait in the broker's memory
+            if (erases) {
+                client.admin().eraseRecord(new TopicPartition(topic, 0), 1, progress -> {});
+            } else {
+                client.admin().trimTopic(topic, Map.of(0, 2L));
+            }
+            deleted.countDown();
+            await().atMost(SOON).until(() -> sum(client, queue, QueueDescription.Partition::pending) == 0);
+        }
+        assertThat(seen).containsExactly(0, 2, 3);
+        assertThat(sum(client, queue, QueueDescription.Partition::dead)).isZero();
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ public final class LeaseTimes {
     private final LongSupplier nanos;
     private final long openedNanos;
     private final ConcurrentMap<UUID, OfTopic> topics = new ConcurrentHashMap<>();
+    private final AtomicLong replacements = new AtomicLong();
 
     /** The leases of a queue on one partition, since this replica was opened. */
     private static final class Memory {
@@ -105,6 +107,8 @@ public final class LeaseTimes {
         for (ShardCommand<?> command : commands) {
             if (command instanceof OnQueue queue) {
                 applied(queue);
+            } else if (command instanceof ShardCommand.ReplaceBatches) {
+                replacements.incrementAndGet();
             } else if (command instanceof ShardCommand.DropPartitions drop) {
                 topics.remove(drop.topic());
             }
@@ -168,6 +172,11 @@ public final class LeaseTimes {
     public long lastNanos(PartitionId partition, UUID queue) {
         Memory memory = memory(partition, queue);
         return memory == null ? openedNanos : memory.lastNanos;
+    }
+
+    /** Returns a counter that rises after an erasure or compaction has changed stored records. */
+    public long replacements() {
+        return replacements.get();
     }
 
     /** Returns which records are in their first lease. */

@@ -130,7 +130,7 @@ final class IndexReader {
             if (loaded.contains(offset)) {
                 known.addFirst(offset, terms.facts(), record, now);
                 if (record != null) {
-                    known.recent().put(record);
+                    known.recent().put(record, found.version());
                 }
             }
         });

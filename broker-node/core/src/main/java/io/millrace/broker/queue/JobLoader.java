@@ -6,6 +6,7 @@ import io.millrace.broker.queue.state.Job;
 import io.millrace.broker.queue.worker.Assignment;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.record.LogRecord;
+import io.millrace.replication.state.queue.QueueChange.Range;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -22,6 +23,7 @@ final class JobLoader {
     private final KnownRecords known;
     private final FeedLog log;
     private final RecordSource source;
+    private final Consumer<Range> holes;
     private final Runnable onRead;
     private final List<Runnable> afterLoad = new ArrayList<>();
     private boolean isMeasuring;
@@ -29,11 +31,15 @@ final class JobLoader {
     /** The assignments that wait for their records. */
     private List<Assignment> loading = List.of();
 
-    /** @param onRead called after each read */
-    JobLoader(KnownRecords known, FeedLog log, RecordSource source, Runnable onRead) {
+    /**
+     * @param holes receives offsets whose records were deleted
+     * @param onRead called after each read
+     */
+    JobLoader(KnownRecords known, FeedLog log, RecordSource source, Consumer<Range> holes, Runnable onRead) {
         this.known = known;
         this.log = log;
         this.source = source;
+        this.holes = holes;
         this.onRead = onRead;
     }
 
@@ -59,7 +65,7 @@ final class JobLoader {
             isMeasuring = false;
             unknown.headMap(found.end())
                     .forEach((offset, job) -> measure(job, found.records().get(offset)));
-            found.records().values().forEach(known.recent()::put);
+            found.records().values().forEach(record -> known.recent().put(record, found.version()));
             onRead.run();
         });
     }
@@ -67,16 +73,21 @@ final class JobLoader {
     /**
      * Loads the records of assignments. Their reservations pay for them.
      *
-     * @param then called with the complete assignments; at once if all records are in memory
+     * @param then called with the complete assignments, unless all are deleted; at once if all records are in memory
      */
     void load(List<Assignment> assigned, Consumer<List<Assignment>> then) {
         List<Assignment> all = new ArrayList<>(assigned.size());
         NavigableSet<Long> unread = new TreeSet<>();
+        known.recent().invalidateBefore(source.version());
+        long logStart = source.logStart();
         for (Assignment one : assigned) {
-            LogRecord cached = known.recent().take(one.job().offset());
-            all.add(one.with(cached));
-            if (cached == null) {
-                unread.add(one.job().offset());
+            long offset = one.job().offset();
+            LogRecord cached = known.recent().take(offset);
+            if (cached == null || offset < logStart) {
+                all.add(one);
+                unread.add(offset);
+            } else {
+                all.add(one.with(cached));
             }
         }
         read(all, unread, then);
@@ -85,7 +96,9 @@ final class JobLoader {
     private void read(List<Assignment> all, NavigableSet<Long> unread, Consumer<List<Assignment>> then) {
         if (unread.isEmpty()) {
             loading = List.of();
-            then.accept(all);
+            if (!all.isEmpty()) {
+                then.accept(all);
+            }
             endLoad();
             return;
         }
@@ -94,9 +107,25 @@ final class JobLoader {
             all.replaceAll(one -> one.record() != null
                     ? one
                     : one.with(found.records().get(one.job().offset())));
+            all.removeIf(one -> unread.contains(one.job().offset()) && skipIfDeleted(one, found));
             read(all, new TreeSet<>(unread.tailSet(found.end())), then);
             onRead.run();
         });
+    }
+
+    /**
+     * Skips a record that was deleted after the scan found it, as the scan would have. One with a row becomes a dead
+     * message instead, since it has been delivered or scheduled.
+     */
+    private boolean skipIfDeleted(Assignment one, RecordSource.Selected found) {
+        long offset = one.job().offset();
+        if (!found.isDeleted(offset) || known.hasRow(offset)) {
+            return false;
+        }
+        one.cancel();
+        known.done(one.job());
+        holes.accept(new Range(offset, offset + 1));
+        return true;
     }
 
     /** Runs a task when the current load has ended; at once if there is none. */

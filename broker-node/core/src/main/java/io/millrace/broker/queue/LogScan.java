@@ -135,7 +135,7 @@ final class LogScan {
         boolean isIndexed = queue.isIndexed() || !known.backlog().index().isEmpty();
         read.forEachUnsettled((offset, terms, record) -> {
             if (found(offset, terms, record, isIndexed, now) && record != null) {
-                known.recent().put(record);
+                known.recent().put(record, read.version());
             }
         });
         cursor = read.next();

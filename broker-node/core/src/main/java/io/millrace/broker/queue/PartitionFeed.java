@@ -116,7 +116,7 @@ public final class PartitionFeed {
         this.indexReader = new IndexReader(queue, log, source, known, writes::hole, this::turn);
         this.dispatcher =
                 new Dispatcher(queue.workers(), backlog, leases, mode(), known::needsRow, queue::requestMemory);
-        this.bodies = new JobLoader(known, log, source, this::turn);
+        this.bodies = new JobLoader(known, log, source, writes::hole, this::turn);
         this.ends = new LeaseEnds(queue, place.resource(), log, known, writes, () -> wakeUp(thread.nanos()));
         this.outbox = new Outbox(queue, place.id().number(), known, later, rows, ends, this::ordered);
         this.appendLease = new AppendLease(place, queue.id(), term.term(), log, thread::nanos, end -> {

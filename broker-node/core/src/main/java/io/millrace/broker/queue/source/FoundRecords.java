@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param holes offsets of [from, next) without a record
  * @param unreadable offsets whose bytes are damaged beyond repair
  * @param settled offsets that are settled or have a row of their own; bit 0 is {@code from}
+ * @param version the {@link RecordSource#version} before the read
  */
 public record FoundRecords(
         long from,
@@ -26,7 +27,8 @@ public record FoundRecords(
         List<MessageTerms> terms,
         List<Range> holes,
         List<Long> unreadable,
-        BitSet settled) {
+        BitSet settled,
+        long version) {
     /** Receives the records of a read. */
     public interface Visitor {
         /** @param record null: it cannot be read */

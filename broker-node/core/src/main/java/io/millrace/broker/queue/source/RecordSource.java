@@ -4,11 +4,13 @@ import com.google.common.base.Suppliers;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.record.LogRecord;
+import io.millrace.replication.state.Partition;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -21,8 +23,26 @@ public record RecordSource(Place place, UUID queue) {
      * Records by their offsets, without those that are deleted or damaged.
      *
      * @param end requested offsets from here on were left for another read; above the lowest one
+     * @param version the {@link #version} before the read
      */
-    public record Selected(Map<Long, LogRecord> records, long end) {}
+    public record Selected(Map<Long, LogRecord> records, Set<Long> damaged, long end, long version) {
+
+        /** Whether a requested record was erased, compacted or trimmed. */
+        public boolean isDeleted(long offset) {
+            return offset < end && !records.containsKey(offset) && !damaged.contains(offset);
+        }
+    }
+
+    /** Returns a number that rises when records of the shard are erased or compacted. Does not block. */
+    public long version() {
+        return place.shard().queues().leaseTimes().replacements();
+    }
+
+    /** Returns the offset below which records are trimmed. Does not block. */
+    public long logStart() {
+        Partition partition = place.shard().table().get(place.id());
+        return partition == null ? 0 : partition.logStart();
+    }
 
     /** Reads the next unsettled records from an offset on, and which offsets among them are settled. */
     public FoundRecords next(long after, QueueEntry.Settings settings, ReadMemory memory) {
@@ -40,11 +60,13 @@ public record RecordSource(Place place, UUID queue) {
                 read.terms(),
                 read.holes(),
                 read.unreadable(),
-                settled);
+                settled,
+                read.version());
     }
 
     /** Reads the next records from an offset on, without checking which are settled. */
     public FoundRecords read(long from, QueueEntry.Settings settings, ReadMemory memory) {
+        long version = version();
         RecordReading read = new RecordReading(place, memory, any -> true);
         read.step(from);
         return new FoundRecords(
@@ -55,7 +77,8 @@ public record RecordSource(Place place, UUID queue) {
                 terms(read.records, settings),
                 read.holes,
                 read.unreadable,
-                new BitSet());
+                new BitSet(),
+                version);
     }
 
     /** Returns the conditions of records, which are in offset order. */
@@ -78,6 +101,7 @@ public record RecordSource(Place place, UUID queue) {
 
     /** Reads the records at some offsets, the lowest first, as far as the memory of one read allows. */
     public Selected get(NavigableSet<Long> offsets, ReadMemory memory) {
+        long version = version();
         RecordReading read = new RecordReading(place, memory, offsets::contains);
         Long wanted = offsets.isEmpty() ? null : offsets.first();
         while (wanted != null && !read.isFull()) {
@@ -86,6 +110,6 @@ public record RecordSource(Place place, UUID queue) {
         }
         Map<Long, LogRecord> found = new HashMap<>();
         read.records.forEach(record -> found.put(record.offset(), record));
-        return new Selected(found, wanted == null ? Long.MAX_VALUE : wanted);
+        return new Selected(found, Set.copyOf(read.unreadable), wanted == null ? Long.MAX_VALUE : wanted, version);
     }
 }

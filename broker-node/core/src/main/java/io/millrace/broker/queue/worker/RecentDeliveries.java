@@ -15,6 +15,7 @@ public final class RecentDeliveries {
     private final CacheMemory budget;
     private final Map<Long, LogRecord> records = new LinkedHashMap<>();
     private long bytes;
+    private long version;
 
     public RecentDeliveries(long maxBytes, CacheMemory budget) {
         this.maxBytes = Math.min(maxBytes, budget.maxBytes());
@@ -24,11 +25,14 @@ public final class RecentDeliveries {
     /**
      * Adds a record. If there is no room, the oldest half is dropped, and read again when it is needed. The record itself is
      * not kept if it is large, or if memory is short.
+     *
+     * @param readVersion the version of the log before the record was read
      */
-    public void put(LogRecord record) {
+    public void put(LogRecord record, long readVersion) {
+        invalidateBefore(readVersion);
         take(record.offset());
         long size = sizeOf(record);
-        if (size > maxBytes / 2) {
+        if (size > maxBytes / 2 || readVersion < version) {
             return;
         }
         if (bytes + size > maxBytes) {
@@ -51,6 +55,14 @@ public final class RecentDeliveries {
             release(record);
         }
         return record;
+    }
+
+    /** Drops the records that were read from an earlier version of the log: they may have been erased. */
+    public void invalidateBefore(long logVersion) {
+        if (logVersion > version) {
+            version = logVersion;
+            clear();
+        }
     }
 
     /** Drops all records. */

@@ -25,7 +25,7 @@ final class RecentDeliveriesTest {
         RecentDeliveries busy = new RecentDeliveries(LANE_BYTES, budget);
         for (RecentDeliveries cache : List.of(idle, busy)) {
             for (int offset = 0; offset < 1_000; offset++) {
-                cache.put(record(offset));
+                cache.put(record(offset), 0);
             }
             assertThat(admission.usedBytes(Lane.QUEUE_READ)).isBetween(1_000_000L, LANE_BYTES / 4L);
         }
@@ -37,10 +37,23 @@ final class RecentDeliveriesTest {
     }
 
     @Test
+    void keepsNoRecordThatWasReadBeforeAnErasure() {
+        RecentDeliveries recent = new RecentDeliveries(LANE_BYTES, budget);
+        recent.put(record(0), 0);
+        recent.invalidateBefore(1);
+        recent.put(record(1), 0);
+        recent.put(record(2), 1);
+
+        assertThat(recent.take(0)).isNull();
+        assertThat(recent.take(1)).isNull();
+        assertThat(recent.take(2)).isNotNull();
+    }
+
+    @Test
     void aQueueDropsItsOldestHalf() {
         RecentDeliveries recent = new RecentDeliveries(5_000, budget);
         for (int offset = 0; offset < 6; offset++) {
-            recent.put(record(offset));
+            recent.put(record(offset), 0);
         }
         assertThat(recent.take(0)).isNull();
         assertThat(recent.take(5)).isNotNull();
