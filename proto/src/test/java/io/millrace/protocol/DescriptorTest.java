@@ -10,6 +10,7 @@ import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
+import io.millrace.internal.v1.LayoutCommand;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.OnBehalf;
 import io.millrace.internal.v1.QueueCommand;
@@ -54,6 +55,7 @@ class DescriptorTest {
                         VerifyReplicasRequest.getDescriptor(),
                         EntryHeader.getDescriptor(),
                         MetadataEntry.getDescriptor(),
+                        LayoutCommand.getDescriptor(),
                         StatusRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),

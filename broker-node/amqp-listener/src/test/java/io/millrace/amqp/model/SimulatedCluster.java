@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicSet;
+import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import java.util.ArrayList;
@@ -66,7 +67,8 @@ final class SimulatedCluster {
                 0,
                 formats,
                 AccessImage.EMPTY,
-                NamespaceSet.ONLY_DEFAULT);
+                NamespaceSet.ONLY_DEFAULT,
+                Layout.INITIAL);
     }
 
     ClusterImage image() {

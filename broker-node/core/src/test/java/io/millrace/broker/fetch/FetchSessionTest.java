@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
+import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
@@ -270,7 +271,8 @@ final class FetchSessionTest {
                 0,
                 Formats.FIRST,
                 AccessImage.EMPTY,
-                NamespaceSet.ONLY_DEFAULT);
+                NamespaceSet.ONLY_DEFAULT,
+                Layout.INITIAL);
     }
 
     private static long deadline() {

@@ -38,6 +38,7 @@ class BrokerSurveyTest {
                 0,
                 empty.formats(),
                 empty.access(),
-                empty.namespaces());
+                empty.namespaces(),
+                empty.layout());
     }
 }

@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
+import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
@@ -179,7 +180,8 @@ final class QueueRig implements AutoCloseable {
                 0,
                 Formats.NEWEST,
                 AccessImage.EMPTY,
-                NamespaceSet.ONLY_DEFAULT);
+                NamespaceSet.ONLY_DEFAULT,
+                Layout.INITIAL);
     }
 
     private long nanos() {

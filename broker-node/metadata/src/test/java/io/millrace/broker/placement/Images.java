@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicSet;
+import io.millrace.broker.metadata.layout.Layout;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -39,7 +40,8 @@ final class Images {
                 0,
                 Formats.FIRST,
                 AccessImage.EMPTY,
-                NamespaceSet.ONLY_DEFAULT);
+                NamespaceSet.ONLY_DEFAULT,
+                Layout.INITIAL);
     }
 
     static ClusterImage placed(ClusterImage image, Map<Integer, List<Integer>> changed) {

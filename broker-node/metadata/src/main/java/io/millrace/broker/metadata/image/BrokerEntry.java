@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A broker of the cluster.
  *
- * @param id never reused
  * @param incarnation of its data directory
  * @param former earlier incarnations, oldest first: a broker with one of those directories is refused
  * @param certificatesSinceMillis certificates of the broker whose validity begins earlier are revoked

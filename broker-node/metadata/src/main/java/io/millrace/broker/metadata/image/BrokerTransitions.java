@@ -69,9 +69,8 @@ public final class BrokerTransitions {
             return Outcome.refused(
                     ErrorCode.STALE_BROKER,
                     "broker/" + broker.id(),
-                    "Broker " + broker.id()
-                            + " was removed from the cluster, and its id cannot be reused. Start with an empty"
-                            + " directory and a new cluster.broker-id.");
+                    "Broker " + broker.id() + " was removed from the cluster. To readmit it, run: millrace cluster add "
+                            + broker.id());
         }
         BrokerEntry renewed = before.renewedBy(broker);
         return renewed.equals(before) ? new Outcome.Unchanged() : withBroker(image, renewed);
@@ -79,7 +78,7 @@ public final class BrokerTransitions {
 
     /**
      * Changes the state of a broker: between ACTIVE and DRAINING in both directions, and from DRAINING to REMOVED where
-     * no shard is to have a replica there.
+     * no shard is to have a replica there. From formats 3 on, a removed broker can become ACTIVE again.
      */
     public static Outcome setState(ClusterImage image, int broker, BrokerEntry.State next) {
         BrokerEntry before = image.brokers().get(broker);
@@ -89,11 +88,10 @@ public final class BrokerTransitions {
         if (before.state() == next) {
             return new Outcome.Unchanged();
         }
-        if (before.state() == BrokerEntry.State.REMOVED) {
+        if (before.state() == BrokerEntry.State.REMOVED
+                && (next != BrokerEntry.State.ACTIVE || image.formats() < Formats.THIRD)) {
             return Outcome.refused(
-                    ErrorCode.INVALID_REQUEST,
-                    "broker/" + broker,
-                    "The broker was permanently removed from the cluster.");
+                    ErrorCode.INVALID_REQUEST, "broker/" + broker, "The broker was removed from the cluster.");
         }
         if (next == BrokerEntry.State.REMOVED
                 && (before.state() != BrokerEntry.State.DRAINING
@@ -126,7 +124,7 @@ public final class BrokerTransitions {
             return new Outcome.Unchanged();
         }
         NavigableMap<Integer, ShardEntry> next = new TreeMap<>(image.shards());
-        next.put(shard, new ShardEntry(shard, before.kind(), replicas));
+        next.put(shard, before.withReplicas(replicas));
         return Outcome.changed(image.next().shards(next).build());
     }
 

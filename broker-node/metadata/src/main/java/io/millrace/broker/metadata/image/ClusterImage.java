@@ -3,6 +3,7 @@ package io.millrace.broker.metadata.image;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
+import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -38,7 +39,8 @@ public record ClusterImage(
         long nextProducerId,
         int formats,
         AccessImage access,
-        NamespaceSet namespaces) {
+        NamespaceSet namespaces,
+        Layout layout) {
     public static final int SLOTS = Slots.COUNT;
 
     public static final ClusterImage EMPTY = new ClusterImage(
@@ -51,7 +53,8 @@ public record ClusterImage(
             0,
             Formats.FIRST,
             AccessImage.EMPTY,
-            NamespaceSet.ONLY_DEFAULT);
+            NamespaceSet.ONLY_DEFAULT,
+            Layout.INITIAL);
 
     /** The outcome of a change. */
     public sealed interface Outcome {
@@ -192,6 +195,14 @@ public record ClusterImage(
                 .count();
     }
 
+    /** Returns the ids of the data shards that can have partitions or slots. */
+    public List<Integer> servingShards() {
+        return shards.values().stream()
+                .filter(shard -> shard.kind() == ShardEntry.Kind.DATA && shard.state() != ShardEntry.State.CREATING)
+                .map(ShardEntry::id)
+                .toList();
+    }
+
     /** Returns the number of replicas of each data shard. Topics are stored in shards, and have the same number. */
     public int replication() {
         int fewest = Integer.MAX_VALUE;
@@ -253,13 +264,13 @@ public record ClusterImage(
         return next().version(version).access(AccessImage.EMPTY).build();
     }
 
-    /** Returns a builder of the next version. */
-    Builder next() {
+    /** Returns a builder of the next version, for the pure transitions. */
+    public Builder next() {
         return new Builder();
     }
 
     /** Copies this image, and replaces some of its parts. */
-    final class Builder {
+    public final class Builder {
         private @Nullable UUID clusterId = ClusterImage.this.clusterId;
         private long version = ClusterImage.this.version + 1;
         private SortedMap<Integer, BrokerEntry> brokers = ClusterImage.this.brokers;
@@ -270,6 +281,7 @@ public record ClusterImage(
         private int formats = ClusterImage.this.formats;
         private AccessImage access = ClusterImage.this.access;
         private NamespaceSet namespaces = ClusterImage.this.namespaces;
+        private Layout layout = ClusterImage.this.layout;
 
         Builder clusterId(UUID value) {
             clusterId = value;
@@ -286,17 +298,17 @@ public record ClusterImage(
             return this;
         }
 
-        Builder shards(SortedMap<Integer, ShardEntry> value) {
+        public Builder shards(SortedMap<Integer, ShardEntry> value) {
             shards = value;
             return this;
         }
 
-        Builder topics(TopicSet value) {
+        public Builder topics(TopicSet value) {
             topics = value;
             return this;
         }
 
-        Builder slots(List<Integer> value) {
+        public Builder slots(List<Integer> value) {
             slots = value;
             return this;
         }
@@ -321,9 +333,24 @@ public record ClusterImage(
             return this;
         }
 
-        ClusterImage build() {
+        public Builder layout(Layout value) {
+            layout = value;
+            return this;
+        }
+
+        public ClusterImage build() {
             return new ClusterImage(
-                    clusterId, version, brokers, shards, topics, slots, nextProducerId, formats, access, namespaces);
+                    clusterId,
+                    version,
+                    brokers,
+                    shards,
+                    topics,
+                    slots,
+                    nextProducerId,
+                    formats,
+                    access,
+                    namespaces,
+                    layout);
         }
     }
 }

@@ -1,13 +1,21 @@
 package io.millrace.broker.metadata.image;
 
 import com.google.common.collect.ImmutableList;
+import io.millrace.broker.metadata.layout.Affinity;
+import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.replication.state.PartitionId;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +39,8 @@ public record Topic(
         Map<String, String> config,
         Map<String, String> foreignConfig,
         List<String> features,
-        Map<String, QueueEntry> queues) {
+        Map<String, QueueEntry> queues,
+        Affinity affinity) {
 
     /** A flag of a topic. Its stored name is part of the storage format. */
     enum Feature {
@@ -55,6 +64,34 @@ public record Topic(
         foreignConfig = SharedSettings.of(foreignConfig);
         features = List.copyOf(features);
         queues = Map.copyOf(queues);
+    }
+
+    /** Creates a topic that is not tied to any shard. */
+    public Topic(
+            UUID id,
+            Namespace namespace,
+            String name,
+            State state,
+            Placement placement,
+            int replication,
+            List<Partition> partitions,
+            Map<String, String> config,
+            Map<String, String> foreignConfig,
+            List<String> features,
+            Map<String, QueueEntry> queues) {
+        this(
+                id,
+                namespace,
+                name,
+                state,
+                placement,
+                replication,
+                partitions,
+                config,
+                foreignConfig,
+                features,
+                queues,
+                Affinity.NONE);
     }
 
     /** CREATING → LIVE → DELETING → gone; a creation that fails goes CREATING → DELETING. */
@@ -104,7 +141,89 @@ public record Topic(
 
     public Topic withConfig(Map<String, String> next, Map<String, String> foreign) {
         return new Topic(
-                id, namespace, name, state, placement, replication, partitions, next, foreign, features, queues);
+                id,
+                namespace,
+                name,
+                state,
+                placement,
+                replication,
+                partitions,
+                next,
+                foreign,
+                features,
+                queues,
+                affinity);
+    }
+
+    public Topic withAffinity(Affinity next) {
+        return new Topic(
+                id,
+                namespace,
+                name,
+                state,
+                placement,
+                replication,
+                partitions,
+                config,
+                foreignConfig,
+                features,
+                queues,
+                next);
+    }
+
+    public Topic withPartitions(List<Partition> next) {
+        return with(state, next, features, queues);
+    }
+
+    /** A topic that was created with its queue cannot have been colocated, so it may move whatever its age. */
+    public Balance balance() {
+        return affinity.balance() == Balance.UPGRADED && has(Feature.DECLARED) ? Balance.ON : affinity.balance();
+    }
+
+    public Set<Integer> formerShards() {
+        return affinity.formerShards();
+    }
+
+    /** Returns the topic id in the colocation keys of all partitions. */
+    public UUID anchor() {
+        return affinity.anchor() == null ? id : affinity.anchor();
+    }
+
+    /** Partitions with the same key are in one shard, and move together. */
+    public PartitionId colocationKey(int partition) {
+        return new PartitionId(
+                anchor(),
+                affinity.anchor() == null ? partition : affinity.groups().get(partition));
+    }
+
+    /**
+     * Returns, for each partition of another topic, the partition of this one that has its keys.
+     *
+     * @param ranges of the other topic's partitions
+     */
+    public List<Integer> counterparts(Placement other, List<KeyRange> ranges) {
+        if (placement == Placement.RANGES && other == Placement.RANGES && ranges.size() != partitions.size()) {
+            return owners(ranges);
+        }
+        return IntStream.range(0, ranges.size())
+                .mapToObj(number -> number % partitions.size())
+                .toList();
+    }
+
+    /** Returns the partition in which each range begins. */
+    List<Integer> owners(List<KeyRange> ranges) {
+        NavigableMap<Long, Integer> byLow = new TreeMap<>();
+        for (int number = 0; number < partitions.size(); number++) {
+            byLow.put(partitions.get(number).keys().low(), number);
+        }
+        return ranges.stream()
+                .map(range ->
+                        Objects.requireNonNull(byLow.floorEntry(range.low())).getValue())
+                .toList();
+    }
+
+    public List<KeyRange> ranges() {
+        return partitions.stream().map(Partition::keys).toList();
     }
 
     private Topic with(
@@ -123,7 +242,8 @@ public record Topic(
                 config,
                 foreignConfig,
                 nextFeatures,
-                nextQueues);
+                nextQueues,
+                affinity);
     }
 
     /** Returns the topic with more partitions, which shards have to create. */

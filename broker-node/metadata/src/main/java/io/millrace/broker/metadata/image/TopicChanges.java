@@ -2,19 +2,22 @@ package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.layout.Affinity;
+import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +97,9 @@ public final class TopicChanges {
         if (besideId != null && beside == null) {
             return Outcome.refused(ErrorCode.UNKNOWN_TOPIC, resource, "The topic to colocate with no longer exists.");
         }
+        Shape shape = shape(wanted, beside);
+        List<Integer> shards =
+                beside == null ? emptiest(image, wanted.partitions()) : shards(beside, shape.counterparts());
         Topic topic = new Topic(
                 wanted.id(),
                 wanted.namespace(),
@@ -101,38 +107,69 @@ public final class TopicChanges {
                 Topic.State.CREATING,
                 wanted.placement(),
                 wanted.replication(),
-                layOut(image, wanted, beside),
+                partitions(shape.ranges(), shards, wanted.epochBases()),
                 wanted.config(),
                 wanted.foreignConfig(),
                 wanted.features(),
-                Map.of());
-        return Outcome.changed(image.withTopic(as.apply(topic)));
+                Map.of(),
+                affinity(image, beside, shape));
+        return beside == null
+                ? Outcome.changed(image.withTopic(as.apply(topic)))
+                : join(image, as.apply(topic), beside, shape.counterparts());
     }
 
-    private static List<Topic.Partition> layOut(ClusterImage image, NewTopic wanted, @Nullable Topic beside) {
+    /** The key ranges of new partitions, and for each the partition of another topic that it is placed beside. */
+    private record Shape(List<KeyRange> ranges, List<Integer> counterparts) {}
+
+    private static Shape shape(NewTopic wanted, @Nullable Topic beside) {
         int count = wanted.partitions();
         if (beside == null) {
-            return partitions(KeyRange.divide(count), emptiest(image, count), wanted.epochBases());
+            return new Shape(KeyRange.divide(count), List.of());
         }
         List<Topic.Partition> others = beside.partitions();
         if (others instanceof EvenPartitions || wanted.placement() != Placement.RANGES || count < others.size()) {
-            // With twice as many partitions, the keys of partition n are in n and n + half: the modulo finds their
-            // shard.
-            List<Integer> same = IntStream.range(0, count)
-                    .mapToObj(number -> others.get(number % others.size()).shard())
-                    .toList();
-            return partitions(KeyRange.divide(count), same, wanted.epochBases());
+            // With twice as many partitions, the keys of partition n are in n and n + half.
+            List<KeyRange> ranges = KeyRange.divide(count);
+            return new Shape(ranges, beside.counterparts(Placement.MODULO, ranges));
         }
         // The other topic has split ranges. Each key is in the same shard only if these are split from the same ones.
-        List<KeyRange> ranges =
-                KeyRange.split(others.stream().map(Topic.Partition::keys).toList(), count);
-        NavigableMap<Long, Integer> byLow = new TreeMap<>();
-        others.forEach(other -> byLow.put(other.keys().low(), other.shard()));
-        List<Integer> same = ranges.stream()
-                .map(range ->
-                        Objects.requireNonNull(byLow.floorEntry(range.low())).getValue())
+        List<KeyRange> ranges = KeyRange.split(beside.ranges(), count);
+        return new Shape(ranges, beside.owners(ranges));
+    }
+
+    private static Affinity affinity(ClusterImage image, @Nullable Topic beside, Shape shape) {
+        if (image.formats() < Formats.THIRD) {
+            return Affinity.UNKNOWN;
+        }
+        return beside == null
+                ? Affinity.NONE
+                : Affinity.NONE.colocated(beside.anchor(), groups(beside, shape.counterparts()));
+    }
+
+    private static List<Integer> shards(Topic topic, List<Integer> numbers) {
+        return numbers.stream()
+                .map(number -> topic.partitions().get(number).shard())
                 .toList();
-        return partitions(ranges, same, wanted.epochBases());
+    }
+
+    private static List<Integer> groups(Topic topic, List<Integer> numbers) {
+        return numbers.stream()
+                .map(number -> topic.colocationKey(number).number())
+                .toList();
+    }
+
+    /** Stores a topic whose new partitions join the colocation groups of these partitions of another topic. */
+    private static Outcome join(ClusterImage image, Topic topic, Topic beside, List<Integer> numbers) {
+        Set<PartitionId> joined = numbers.stream()
+                .map(number -> new PartitionId(beside.id(), number))
+                .collect(Collectors.toSet());
+        Layout layout = image.layout()
+                .cancelling(
+                        open -> open.partitions().stream().anyMatch(joined::contains),
+                        image.version() + 1,
+                        "A partition was added to one of its colocation groups.");
+        return Outcome.changed(
+                image.next().topics(image.topics().with(topic)).layout(layout).build());
     }
 
     /** Returns the shards for new partitions: for each one, the data shard that then has the fewest. */
@@ -147,13 +184,13 @@ public final class TopicChanges {
         return chosen;
     }
 
-    /** Returns the data shard with the fewest partitions; of several, the first. */
+    /** Returns the active data shard with the fewest partitions; of several, the first. */
     private static int emptiest(ClusterImage image, Map<Integer, Integer> load) {
         int emptiest = -1;
         int fewest = Integer.MAX_VALUE;
         for (ShardEntry shard : image.shards().values()) {
             int partitions = load.getOrDefault(shard.id(), 0);
-            if (shard.kind() == ShardEntry.Kind.DATA && partitions < fewest) {
+            if (shard.isActiveData() && partitions < fewest) {
                 emptiest = shard.id();
                 fewest = partitions;
             }
@@ -251,16 +288,43 @@ public final class TopicChanges {
         if (reason != null) {
             return Outcome.refused(ErrorCode.INVALID_REQUEST, topic.resource(), reason);
         }
-        List<KeyRange> ranges = topic.placement() == Placement.RANGES
-                ? KeyRange.split(
-                        topic.partitions().stream().map(Topic.Partition::keys).toList(), count)
-                : KeyRange.divide(count);
+        List<KeyRange> ranges =
+                topic.placement() == Placement.RANGES ? KeyRange.split(topic.ranges(), count) : KeyRange.divide(count);
         List<Topic.Partition> all = new ArrayList<>(count);
         for (Topic.Partition partition : topic.partitions()) {
             all.add(new Topic.Partition(ranges.get(all.size()), partition.parents(), partition.chain()));
         }
-        all.addAll(partitions(ranges.subList(before, count), emptiest(image, count - before), epochBases));
-        return Outcome.changed(image.withTopic(topic.growing(all)));
+        List<Topic> colocated = image.topics().colocated(topic.anchor());
+        if (colocated.size() == 1) {
+            all.addAll(partitions(ranges.subList(before, count), emptiest(image, count - before), epochBases));
+            return Outcome.changed(image.withTopic(topic.growing(all).withAffinity(withNewGroups(topic, count))));
+        }
+        // The topic with the most partitions determines the shard of each key.
+        Topic widest = Collections.max(
+                colocated, Comparator.comparingInt(one -> one.partitions().size()));
+        List<Integer> counterparts =
+                widest.counterparts(topic.placement(), ranges).subList(before, count);
+        all.addAll(partitions(ranges.subList(before, count), shards(widest, counterparts), epochBases));
+        List<Integer> groups =
+                new ArrayList<>(groups(topic, IntStream.range(0, before).boxed().toList()));
+        groups.addAll(groups(widest, counterparts));
+        return join(
+                image,
+                topic.growing(all).withAffinity(topic.affinity().colocated(topic.anchor(), groups)),
+                widest,
+                counterparts);
+    }
+
+    /** Gives each added partition a colocation group of its own. */
+    private static Affinity withNewGroups(Topic topic, int count) {
+        if (topic.affinity().anchor() == null) {
+            return topic.affinity();
+        }
+        List<Integer> groups = new ArrayList<>(topic.affinity().groups());
+        for (int next = Collections.max(groups) + 1; groups.size() < count; next++) {
+            groups.add(next);
+        }
+        return topic.affinity().colocated(topic.anchor(), groups);
     }
 
     /**

@@ -1,13 +1,17 @@
 package io.millrace.broker.metadata.image;
 
+import com.google.common.collect.Sets;
 import io.millrace.broker.name.QualifiedName;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,12 +19,19 @@ import org.jspecify.annotations.Nullable;
  * depend on the number of topics. A topic keeps its name until it is deleted completely.
  */
 public final class TopicSet {
-    public static final TopicSet EMPTY =
-            new TopicSet(PersistentHashMap.empty(), PersistentHashMap.empty(), PersistentHashMap.empty(), Map.of());
+    public static final TopicSet EMPTY = new TopicSet(
+            PersistentHashMap.empty(),
+            PersistentHashMap.empty(),
+            PersistentHashMap.empty(),
+            PersistentHashMap.empty(),
+            Map.of());
 
     private final PersistentHashMap<UUID, Topic> topics;
     private final PersistentHashMap<QualifiedName, UUID> names;
     private final PersistentHashMap<QualifiedName, UUID> queues;
+
+    /** The topics with each colocation anchor, without the topic that has the anchor as its id. */
+    private final PersistentHashMap<UUID, Set<UUID>> anchored;
 
     /** The number of partitions of each shard. */
     private final Map<Integer, Integer> partitions;
@@ -29,10 +40,12 @@ public final class TopicSet {
             PersistentHashMap<UUID, Topic> topics,
             PersistentHashMap<QualifiedName, UUID> names,
             PersistentHashMap<QualifiedName, UUID> queues,
+            PersistentHashMap<UUID, Set<UUID>> anchored,
             Map<Integer, Integer> partitions) {
         this.topics = topics;
         this.names = names;
         this.queues = queues;
+        this.anchored = anchored;
         this.partitions = partitions;
     }
 
@@ -72,6 +85,15 @@ public final class TopicSet {
                 .toList();
     }
 
+    /** Returns the topics whose colocation keys have this anchor, in the order of their ids. */
+    public List<Topic> colocated(UUID anchor) {
+        return Stream.concat(Stream.of(anchor), anchoredAt(anchor).stream())
+                .sorted()
+                .flatMap(id -> Stream.ofNullable(topics.get(id)))
+                .filter(topic -> topic.anchor().equals(anchor))
+                .toList();
+    }
+
     public int size() {
         return topics.size();
     }
@@ -81,8 +103,9 @@ public final class TopicSet {
         return partitions.values().stream().mapToLong(Integer::longValue).sum();
     }
 
-    Map<Integer, Integer> partitionsOfShards() {
-        return partitions;
+    /** Returns the number of partitions of each shard that has any. */
+    public Map<Integer, Integer> partitionsOfShards() {
+        return Collections.unmodifiableMap(partitions);
     }
 
     /** Returns the ids of topics that only one of the sets has, or that differ. */
@@ -96,8 +119,9 @@ public final class TopicSet {
         if (before != null
                 && before.qualifiedName().equals(topic.qualifiedName())
                 && before.queues().keySet().equals(topic.queues().keySet())
+                && before.anchor().equals(topic.anchor())
                 && before.partitions().equals(topic.partitions())) {
-            return new TopicSet(topics.with(topic.id(), topic), names, queues, partitions);
+            return new TopicSet(topics.with(topic.id(), topic), names, queues, anchored, partitions);
         }
         TopicSet others = without(topic.id());
         PersistentHashMap<QualifiedName, UUID> nextQueues = others.queues;
@@ -108,6 +132,7 @@ public final class TopicSet {
                 others.topics.with(topic.id(), topic),
                 others.names.with(topic.qualifiedName(), topic.id()),
                 nextQueues,
+                others.anchored(topic, Sets::union),
                 others.counted(topic, 1));
     }
 
@@ -120,7 +145,24 @@ public final class TopicSet {
         for (String queue : topic.queues().keySet()) {
             nextQueues = nextQueues.without(topic.namespace().qualify(queue));
         }
-        return new TopicSet(topics.without(id), names.without(topic.qualifiedName()), nextQueues, counted(topic, -1));
+        return new TopicSet(
+                topics.without(id),
+                names.without(topic.qualifiedName()),
+                nextQueues,
+                anchored(topic, Sets::difference),
+                counted(topic, -1));
+    }
+
+    private PersistentHashMap<UUID, Set<UUID>> anchored(Topic topic, BinaryOperator<Set<UUID>> change) {
+        if (topic.anchor().equals(topic.id())) {
+            return anchored;
+        }
+        Set<UUID> next = Set.copyOf(change.apply(anchoredAt(topic.anchor()), Set.of(topic.id())));
+        return next.isEmpty() ? anchored.without(topic.anchor()) : anchored.with(topic.anchor(), next);
+    }
+
+    private Set<UUID> anchoredAt(UUID anchor) {
+        return Objects.requireNonNullElse(anchored.get(anchor), Set.of());
     }
 
     private Map<Integer, Integer> counted(Topic topic, int each) {

@@ -11,11 +11,16 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.QueueChanges;
 import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.scale.BalanceChanges;
+import io.millrace.broker.metadata.scale.Colocation;
+import io.millrace.broker.metadata.scale.ReassignmentChanges;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.AlterTopic;
 import io.millrace.internal.v1.BindingRow;
+import io.millrace.internal.v1.LayoutCommand;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.protocol.UnknownFields;
 import java.util.ArrayList;
@@ -245,6 +250,7 @@ final class EntryDecision {
                         image,
                         IdBytes.id(entry.getDropQueue().getTopicId()),
                         IdBytes.id(entry.getDropQueue().getQueueId()));
+            case LAYOUT -> changeLayout(image, entry.getLayout());
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };
@@ -259,5 +265,48 @@ final class EntryDecision {
                         Set.copyOf(command.getResetList()),
                         command.getSetForeignMap(),
                         Set.copyOf(command.getResetForeignList())));
+    }
+
+    private static Outcome changeLayout(ClusterImage image, LayoutCommand command) {
+        Formats.require(Formats.THIRD, image, "The command");
+        return switch (command.getCommandCase()) {
+            case BEGIN ->
+                ReassignmentChanges.begin(
+                        image, LayoutCodec.reassignment(command.getBegin()).request());
+            case COMMIT ->
+                ReassignmentChanges.commit(
+                        image, command.getCommit().getId(), command.getCommit().getSourceTerm());
+            case CANCEL ->
+                ReassignmentChanges.cancel(
+                        image, command.getCancel().getId(), command.getCancel().getCause());
+            case CONFIRM ->
+                ReassignmentChanges.confirm(
+                        image,
+                        command.getConfirm().getId(),
+                        command.getConfirm().getShard());
+            case ADD_SHARD ->
+                ShardChanges.add(
+                        image,
+                        command.getAddShard().getId(),
+                        command.getAddShard().getReplicasList());
+            case ACTIVATE_SHARD -> ShardChanges.activate(image, command.getActivateShard());
+            case RETIRE_SHARD -> ShardChanges.retire(image, command.getRetireShard());
+            case REMOVE_SHARD -> ShardChanges.remove(image, command.getRemoveShard());
+            case SET_REPLICATION -> ShardChanges.setReplication(image, command.getSetReplication());
+            case SET_BALANCING -> BalanceChanges.setBalancing(image, command.getSetBalancing());
+            case SET_BALANCE ->
+                BalanceChanges.setBalance(
+                        image,
+                        command.getSetBalance().getTopicIdsList().stream()
+                                .map(IdBytes::id)
+                                .toList(),
+                        LayoutCodec.balance(command.getSetBalance().getBalance()));
+            case COLOCATE ->
+                Colocation.declare(
+                        image,
+                        IdBytes.id(command.getColocate().getTopicId()),
+                        IdBytes.id(command.getColocate().getBeside()));
+            case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
+        };
     }
 }

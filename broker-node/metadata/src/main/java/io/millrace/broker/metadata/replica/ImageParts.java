@@ -7,14 +7,17 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
+import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.internal.v1.AccessRows;
 import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.ExchangeRows;
+import io.millrace.internal.v1.LayoutRow;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.ShardRow;
 import io.millrace.internal.v1.TopicRow;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -44,7 +47,8 @@ public final class ImageParts {
         MetadataPart.Builder part = MetadataPart.newBuilder()
                 .setVersion(image.version())
                 .setCluster(MetadataCodec.clusterRow(image))
-                .setChangesSince(before.version());
+                .setChangesSince(before.version())
+                .addAllGoneReassignments(LayoutCodec.gone(before.layout(), image.layout()));
         Set<UUID> changed = image.topics().differingFrom(before.topics());
         changed.stream().filter(id -> image.topic(id) == null).forEach(id -> part.addGoneTopics(IdBytes.of(id)));
         image.brokers().values().forEach(broker -> part.addBrokers(MetadataCodec.brokerRow(broker)));
@@ -66,6 +70,13 @@ public final class ImageParts {
         for (ExchangeRows rows : ExchangeCodec.parts(exchanges.put(), PART_BYTES)) {
             parts.add(part.setExchanges(rows).build());
             part.clear().setVersion(image.version());
+        }
+        for (LayoutRow.Reassignment row : LayoutCodec.changed(before.layout(), image.layout())) {
+            if (part.getReassignmentsCount() > 0) {
+                parts.add(part.build());
+                part.clear().setVersion(image.version());
+            }
+            part.addReassignments(row);
         }
         long bytes = part.build().getSerializedSize();
         for (UUID id : changed) {
@@ -131,7 +142,11 @@ public final class ImageParts {
         AccessRows.Builder access = AccessRows.newBuilder();
         ExchangeRows.Builder exchanges = ExchangeRows.newBuilder();
         ExchangeRows.Builder goneExchanges = ExchangeRows.newBuilder();
+        NavigableMap<Long, Reassignment> reassignments =
+                new TreeMap<>(before.layout().reassignments());
+        parts.get(0).getGoneReassignmentsList().forEach(reassignments::remove);
         for (MetadataPart part : parts) {
+            part.getReassignmentsList().forEach(row -> reassignments.put(row.getId(), LayoutCodec.reassignment(row)));
             access.mergeFrom(part.getAccess());
             exchanges.mergeFrom(part.getExchanges());
             goneExchanges.mergeFrom(part.getGoneExchanges());
@@ -156,6 +171,7 @@ public final class ImageParts {
                 cluster.getNextProducerId(),
                 MetadataCodec.formats(cluster),
                 parts.get(0).hasAccess() ? AccessCodec.image(access.build()) : before.access(),
-                ExchangeCodec.apply(before.namespaces(), exchanges.build(), goneExchanges.build()));
+                ExchangeCodec.apply(before.namespaces(), exchanges.build(), goneExchanges.build()),
+                LayoutCodec.layout(cluster.getLayout(), reassignments));
     }
 }

@@ -13,6 +13,8 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.layout.Affinity;
+import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.BrokerState;
@@ -46,6 +48,9 @@ public final class MetadataCodec {
                 .setNextProducerId(image.nextProducerId());
         if (image.formats() != Formats.FIRST) { // otherwise the field would be unknown to a broker of the first formats
             row.setFormats(image.formats());
+        }
+        if (!image.layout().equals(Layout.INITIAL)) {
+            row.setLayout(LayoutCodec.row(image.layout()));
         }
         UUID cluster = image.clusterId();
         if (cluster != null) {
@@ -132,10 +137,14 @@ public final class MetadataCodec {
     }
 
     static ShardRow shardRow(ShardEntry shard) {
+        ShardEntry.Founder founder = shard.founder();
         return ShardRow.newBuilder()
                 .setId(shard.id())
                 .setKind(shard.kind() == ShardEntry.Kind.METADATA ? ShardKind.METADATA : ShardKind.DATA)
                 .addAllReplicas(shard.replicas())
+                .setState(ShardRow.State.valueOf(shard.state().name()))
+                .setFounder(founder == null ? 0 : founder.broker())
+                .setFounderIncarnation(founder == null ? 0 : founder.incarnation())
                 .build();
     }
 
@@ -145,7 +154,12 @@ public final class MetadataCodec {
             case DATA -> ShardEntry.Kind.DATA;
             default -> throw new IllegalArgumentException("unknown shard type " + row.getKindValue());
         };
-        return new ShardEntry(row.getId(), kind, row.getReplicasList());
+        return new ShardEntry(
+                row.getId(),
+                kind,
+                row.getReplicasList(),
+                ShardEntry.State.valueOf(row.getState().name()),
+                row.getFounder() == 0 ? null : new ShardEntry.Founder(row.getFounder(), row.getFounderIncarnation()));
     }
 
     static TopicRow topicRow(Topic topic) {
@@ -163,6 +177,9 @@ public final class MetadataCodec {
                 .putAllConfig(topic.config())
                 .putAllForeignConfig(topic.foreignConfig())
                 .addAllFeatures(topic.features());
+        if (!topic.affinity().equals(Affinity.UNKNOWN)) {
+            row.setAffinity(LayoutCodec.row(topic.affinity()));
+        }
         for (Topic.Partition partition : topic.partitions()) {
             PartitionRow.Builder partitionRow = PartitionRow.newBuilder()
                     .setKeyLow(partition.keys().low())
@@ -204,7 +221,8 @@ public final class MetadataCodec {
                 row.getFeaturesList(),
                 row.getQueuesList().stream()
                         .map(QueueCodec::queue)
-                        .collect(Collectors.toMap(QueueEntry::name, queue -> queue)));
+                        .collect(Collectors.toMap(QueueEntry::name, queue -> queue)),
+                LayoutCodec.affinity(row.getAffinity()));
     }
 
     public static CreateTopicIntent intent(NewTopic topic) {

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.replica;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -7,8 +8,10 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
+import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.ClusterRow;
+import io.millrace.internal.v1.LayoutRow;
 import io.millrace.internal.v1.ShardRow;
 import io.millrace.internal.v1.TopicRow;
 import io.millrace.storage.Family;
@@ -24,8 +27,9 @@ import java.util.UUID;
 
 /**
  * Stores a {@link ClusterImage} as rows of the metadata shard's {@link Family#COORDINATOR} family. Keys: 'c' the
- * cluster, 'b' + id (4 bytes) a broker, 's' + id a shard, 't' + id (16 bytes) a topic, 'T' the time of the last entry
- * (8 bytes); {@link AccessStore} and {@link ExchangeStore} have the others. Values are the messages of {@code metadata.proto}. Pure.
+ * cluster, 'b' + id (4 bytes) a broker, 's' + id a shard, 't' + id (16 bytes) a topic, 'm' + id (8 bytes) a
+ * reassignment, 'T' the time of the last entry (8 bytes); {@link AccessStore} and {@link ExchangeStore} have the others.
+ * Values are the messages of {@code metadata.proto}. Pure.
  */
 public final class MetadataRows {
     private static final byte[] CLUSTER_KEY = "c".getBytes(StandardCharsets.US_ASCII);
@@ -60,6 +64,11 @@ public final class MetadataRows {
             for (byte[] value : values(rows, 't')) {
                 topics.add(MetadataCodec.topic(TopicRow.parseFrom(value)));
             }
+            SortedMap<Long, Reassignment> reassignments = new TreeMap<>();
+            for (byte[] value : values(rows, 'm')) {
+                Reassignment reassignment = LayoutCodec.reassignment(LayoutRow.Reassignment.parseFrom(value));
+                reassignments.put(reassignment.id(), reassignment);
+            }
             return new ClusterImage(
                     row.getClusterId().isEmpty() ? null : IdBytes.id(row.getClusterId()),
                     row.getVersion(),
@@ -70,7 +79,8 @@ public final class MetadataRows {
                     row.getNextProducerId(),
                     MetadataCodec.formats(row),
                     AccessStore.read(rows),
-                    ExchangeStore.read(rows));
+                    ExchangeStore.read(rows),
+                    LayoutCodec.layout(row.getLayout(), reassignments));
         } catch (InvalidProtocolBufferException e) {
             throw MetadataCodec.damaged("a row", e);
         }
@@ -129,6 +139,15 @@ public final class MetadataRows {
                         MetadataCodec.topicRow(topic).toByteArray());
             }
         }
+        for (int id : Sets.difference(before.shards().keySet(), after.shards().keySet())) {
+            rows.delete(Family.COORDINATOR, key('s', id));
+        }
+        for (LayoutRow.Reassignment row : LayoutCodec.changed(before.layout(), after.layout())) {
+            rows.put(Family.COORDINATOR, reassignmentKey(row.getId()), row.toByteArray());
+        }
+        for (long id : LayoutCodec.gone(before.layout(), after.layout())) {
+            rows.delete(Family.COORDINATOR, reassignmentKey(id));
+        }
         AccessStore.write(rows, before.access(), after.access());
         ExchangeStore.write(rows, before.namespaces(), after.namespaces());
     }
@@ -139,5 +158,9 @@ public final class MetadataRows {
 
     private static byte[] key(UUID topic) {
         return ByteBuffer.allocate(17).put((byte) 't').put(IdBytes.array(topic)).array();
+    }
+
+    private static byte[] reassignmentKey(long id) {
+        return ByteBuffer.allocate(9).put((byte) 'm').putLong(id).array();
     }
 }

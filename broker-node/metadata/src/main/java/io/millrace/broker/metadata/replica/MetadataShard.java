@@ -121,6 +121,10 @@ public final class MetadataShard {
         return new TopicEntries(this);
     }
 
+    public ScaleEntries scale() {
+        return new ScaleEntries(this);
+    }
+
     public NamespaceEntries namespaces() {
         return new NamespaceEntries(this);
     }

@@ -13,7 +13,8 @@ import java.util.function.IntToLongFunction;
  *
  * <p>A leader epoch is the base plus the Raft term of the partition's shard. The base is the number of terms that all
  * other data shards have had after their first. So a partition starts with an epoch that counts the terms of all
- * shards, and no older partition can have a higher one.
+ * shards, and no older partition can have a higher one. Reassignments raise epochs further, which the metadata's epoch
+ * floor accounts for.
  */
 final class EpochBases {
     /** Leaves half of the range of an epoch to the partition's own shard. */
@@ -36,7 +37,8 @@ final class EpochBases {
                 laterTerms.put(shard.id(), Math.max(0, terms.applyAsLong(shard.id()) - 1));
             }
         }
-        long all = laterTerms.values().stream().mapToLong(Long::longValue).sum();
+        long all = image.layout().epochFloor()
+                + laterTerms.values().stream().mapToLong(Long::longValue).sum();
         Map<Integer, Integer> bases = new HashMap<>();
         laterTerms.forEach((shard, own) -> {
             if (all > own) {

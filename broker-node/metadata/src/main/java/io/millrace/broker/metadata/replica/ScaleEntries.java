@@ -1,0 +1,94 @@
+package io.millrace.broker.metadata.replica;
+
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.layout.Balance;
+import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.internal.v1.LayoutCommand;
+import io.millrace.internal.v1.MetadataEntry;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Changes shards, reassignments and balancing, by the transitions of {@code io.millrace.broker.metadata.scale}. Each
+ * method is one {@link MetadataShard#change}, and fails with UNSUPPORTED_VERSION before formats 3. Thread safe.
+ */
+public record ScaleEntries(MetadataShard metadata) {
+    public ClusterImage begin(Reassignment.Request request) {
+        return change("Moving partitions", LayoutCommand.newBuilder().setBegin(LayoutCodec.row(request.open(0))));
+    }
+
+    public ClusterImage commit(long id, long sourceTerm) {
+        return change(
+                "Moving partitions",
+                LayoutCommand.newBuilder()
+                        .setCommit(LayoutCommand.Commit.newBuilder().setId(id).setSourceTerm(sourceTerm)));
+    }
+
+    public ClusterImage cancel(long id, String cause) {
+        return change(
+                "Moving partitions",
+                LayoutCommand.newBuilder()
+                        .setCancel(LayoutCommand.Cancel.newBuilder().setId(id).setCause(cause)));
+    }
+
+    public ClusterImage confirm(long id, int shard) {
+        return change(
+                "Moving partitions",
+                LayoutCommand.newBuilder()
+                        .setConfirm(LayoutCommand.Confirm.newBuilder().setId(id).setShard(shard)));
+    }
+
+    public ClusterImage addShard(int id, List<Integer> replicas) {
+        return change(
+                "Adding a shard",
+                LayoutCommand.newBuilder()
+                        .setAddShard(
+                                LayoutCommand.AddShard.newBuilder().setId(id).addAllReplicas(replicas)));
+    }
+
+    public ClusterImage activateShard(int id) {
+        return change("Adding a shard", LayoutCommand.newBuilder().setActivateShard(id));
+    }
+
+    public ClusterImage retireShard(int id) {
+        return change("Removing a shard", LayoutCommand.newBuilder().setRetireShard(id));
+    }
+
+    public ClusterImage removeShard(int id) {
+        return change("Removing a shard", LayoutCommand.newBuilder().setRemoveShard(id));
+    }
+
+    public ClusterImage setReplication(int replication) {
+        return change(
+                "Changing the replication factor", LayoutCommand.newBuilder().setSetReplication(replication));
+    }
+
+    public ClusterImage setBalancing(boolean isOn) {
+        return change("Balancing", LayoutCommand.newBuilder().setSetBalancing(isOn));
+    }
+
+    public ClusterImage setBalance(List<UUID> topics, Balance balance) {
+        return change(
+                "Balancing",
+                LayoutCommand.newBuilder()
+                        .setSetBalance(LayoutCommand.SetBalance.newBuilder()
+                                .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
+                                .setBalance(LayoutCodec.row(balance))));
+    }
+
+    public ClusterImage colocate(UUID topic, UUID beside) {
+        return change(
+                "Colocating existing topics",
+                LayoutCommand.newBuilder()
+                        .setColocate(LayoutCommand.Colocate.newBuilder()
+                                .setTopicId(IdBytes.of(topic))
+                                .setBeside(IdBytes.of(beside))));
+    }
+
+    private ClusterImage change(String operation, LayoutCommand.Builder command) {
+        Formats.require(Formats.THIRD, metadata.image(), operation);
+        return metadata.change(MetadataEntry.newBuilder().setLayout(command));
+    }
+}
