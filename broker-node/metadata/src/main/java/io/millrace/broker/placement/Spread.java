@@ -4,6 +4,8 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -21,9 +23,11 @@ import org.jspecify.annotations.Nullable;
  * differs from the metadata, with their brokers, the preferred leader first. Pure.
  */
 public final class Spread {
+    private static final int NO_BROKER = -1;
+
     private final ClusterImage image;
     private final SortedMap<Integer, List<Integer>> placed = new TreeMap<>();
-    private final SortedSet<Integer> active = new TreeSet<>();
+    private final Set<Integer> active = new TreeSet<>();
 
     private Spread(ClusterImage image) {
         this.image = image;
@@ -67,6 +71,66 @@ public final class Spread {
         return spread.changed();
     }
 
+    /**
+     * Returns the brokers for a new shard. The first is to lead it: the one that leads the fewest data shards. The list is
+     * shorter than those of the other shards if too few brokers are active.
+     */
+    public static List<Integer> forNewShard(ClusterImage image) {
+        Spread spread = new Spread(image);
+        Map<Integer, Integer> leads = leads(spread.dataShards());
+        Map<Integer, Integer> load = spread.load();
+        List<Integer> replicas = new ArrayList<>();
+        spread.active.stream()
+                .min(Comparator.<Integer>comparingInt(one -> leads.getOrDefault(one, 0))
+                        .thenComparing(one -> load.getOrDefault(one, 0)))
+                .ifPresent(replicas::add);
+        spread.lengthen(replicas, image.replication());
+        return List.copyOf(replicas);
+    }
+
+    /**
+     * Gives each shard this number of replicas. Brokers that do not respond get no further replica, and lose theirs
+     * first. Nothing changes while fewer brokers than that are active and respond.
+     */
+    public static SortedMap<Integer, List<Integer>> resized(
+            ClusterImage image, int replication, Set<Integer> responding) {
+        Spread spread = new Spread(image);
+        spread.active.retainAll(responding);
+        if (spread.active.size() >= replication
+                && spread.placed.values().stream().anyMatch(replicas -> replicas.size() != replication)) {
+            for (List<Integer> replicas : spread.placed.values()) {
+                spread.lengthen(replicas, replication);
+                spread.shorten(replicas, replication);
+            }
+            spread.evenLeaders();
+        }
+        return spread.changed();
+    }
+
+    private void lengthen(List<Integer> replicas, int size) {
+        while (replicas.size() < size) {
+            Integer best = bestFor(replicas, NO_BROKER);
+            if (best == null) {
+                return;
+            }
+            replicas.add(best);
+        }
+    }
+
+    /** Drops the replicas of inactive brokers first, then those that share a rack, then followers on loaded brokers. */
+    private void shorten(List<Integer> replicas, int size) {
+        while (replicas.size() > size) {
+            Map<Integer, Integer> load = load();
+            Integer worst = Collections.min(
+                    replicas,
+                    Comparator.<Integer, Boolean>comparing(active::contains)
+                            .thenComparing(one -> crowding(without(replicas, one)))
+                            .thenComparing(one -> one.equals(replicas.get(0)))
+                            .thenComparing(one -> -load.getOrDefault(one, 0)));
+            replicas.remove(worst);
+        }
+    }
+
     /** Returns the shards whose replicas no other broker could take if a broker were drained. */
     public static SortedSet<Integer> homeless(ClusterImage image, int drained) {
         Spread spread = new Spread(image);
@@ -108,7 +172,7 @@ public final class Spread {
 
     /** Returns the best broker to replace {@code leaving}: by racks first, then by load. */
     private @Nullable Integer bestFor(List<Integer> replicas, int leaving) {
-        List<Integer> staying = replicas.stream().filter(one -> one != leaving).toList();
+        List<Integer> staying = without(replicas, leaving);
         Map<Integer, Integer> load = load();
         return active.stream()
                 .filter(one -> !replicas.contains(one))
@@ -123,6 +187,10 @@ public final class Spread {
         active.forEach(broker -> load.put(broker, 0));
         placed.values().forEach(replicas -> replicas.forEach(broker -> load.merge(broker, 1, Integer::sum)));
         return load;
+    }
+
+    private static List<Integer> without(List<Integer> brokers, int leaving) {
+        return brokers.stream().filter(one -> one != leaving).toList();
     }
 
     private static List<Integer> with(List<Integer> brokers, int more) {
@@ -202,17 +270,26 @@ public final class Spread {
         return best != null;
     }
 
+    /** Data shards come first, because only their leaders serve clients. */
     private void evenLeaders() {
-        while (leadOne()) {
-            // As in evenReplicas, the loop ends.
+        while (leadOne(dataShards()) || leadOne(placed.values())) {
+            // Each change decreases one of two sums of squares and does not increase the other, so the loop ends.
         }
     }
 
-    private boolean leadOne() {
+    private Collection<List<Integer>> dataShards() {
+        return placed.tailMap(ShardEntry.METADATA_SHARD + 1).values();
+    }
+
+    private static Map<Integer, Integer> leads(Collection<List<Integer>> shards) {
         Map<Integer, Integer> leads = new TreeMap<>();
-        active.forEach(broker -> leads.put(broker, 0));
-        placed.values().forEach(replicas -> leads.merge(replicas.get(0), 1, Integer::sum));
-        for (List<Integer> replicas : placed.values()) {
+        shards.forEach(replicas -> leads.merge(replicas.get(0), 1, Integer::sum));
+        return leads;
+    }
+
+    private boolean leadOne(Collection<List<Integer>> shards) {
+        Map<Integer, Integer> leads = leads(shards);
+        for (List<Integer> replicas : shards) {
             int leader = replicas.get(0);
             for (int i = 1; i < replicas.size(); i++) {
                 int other = replicas.get(i);

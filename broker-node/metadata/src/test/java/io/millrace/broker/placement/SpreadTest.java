@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,40 @@ final class SpreadTest {
         assertThat(load(after, true).values()).allMatch(count -> count == 1);
         // The metadata moves last of all: only who is to lead it may change.
         assertThat(moved.getOrDefault(0, List.of(1, 2, 3))).containsExactlyInAnyOrder(1, 2, 3);
+    }
+
+    @Test
+    void newBrokersLeadTheNewShardsAndNoReplicaHasToMove() {
+        ClusterImage image =
+                Images.of(brokers(Collections.nCopies(6, State.ACTIVE).toArray(State[]::new)), replicas(threeOfFour()));
+        for (int shard = 4; shard <= 6; shard++) {
+            List<Integer> replicas = Spread.forNewShard(image);
+            assertThat(replicas).startsWith(shard).containsExactlyInAnyOrder(4, 5, 6);
+            image = Images.placed(image, Map.of(shard, replicas));
+        }
+        assertThat(Spread.even(image)).isEmpty();
+    }
+
+    @Test
+    void replicasAreAddedOnlyOnBrokersThatRespond() {
+        ClusterImage single = Images.of(threeOfFour().brokers(), Map.of(0, List.of(1), 1, List.of(1)));
+
+        assertThat(Spread.resized(single, 3, Set.of(1, 2))).isEmpty();
+        assertThat(Spread.resized(single, 3, Set.of(1, 2, 4)).values())
+                .hasSize(2)
+                .allSatisfy(replicas -> assertThat(replicas).containsExactlyInAnyOrder(1, 2, 4));
+        assertThat(Spread.resized(threeOfFour(), 3, Set.of(1, 2, 3, 4))).isEmpty();
+    }
+
+    @Test
+    void fewerReplicasKeepTheRacksAndLeaveADeadBroker() {
+        Map<Integer, BrokerEntry> brokers = new TreeMap<>();
+        for (int id = 1; id <= 5; id++) {
+            brokers.put(id, Images.broker(id, 7, State.ACTIVE, "abcad".substring(id - 1, id)));
+        }
+        ClusterImage five = Images.of(brokers, Map.of(1, List.of(1, 2, 3, 4, 5)));
+
+        assertThat(Spread.resized(five, 3, Set.of(1, 2, 3, 4))).isEqualTo(Map.of(1, List.of(1, 2, 3)));
     }
 
     @Test
