@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.replication.RaftVoter;
+import io.millrace.replication.ratis.RatisHost;
 import io.millrace.testing.DiskUse;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.BrokerChange;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -232,6 +235,62 @@ final class ShardCopyTest {
 
     private static long size(Path place) {
         return DiskUse.of(place, any -> true);
+    }
+
+    /** The logs are purged during each transfer of the whole shard, so no single pass can succeed. */
+    @Test
+    void aCopyEndsAlthoughItTakesLongerThanTheLogIsRetained() {
+        try (TestCluster cluster =
+                TestCluster.start(directory, 3, SHORT_LOG[0], SHORT_LOG[1], "cluster.copy-rate=4MiB")) {
+            TopicDescription topic = cluster.broker(1).createTopic("flights", 1);
+            for (int i = 0; i < 20; i++) {
+                writeSome(cluster, topic);
+            }
+            cluster.stop(3);
+            purgeLogs(cluster, topic);
+            TestBroker added = cluster.join(4);
+            cluster.broker(1)
+                    .admin()
+                    .changeBroker(ChangeBrokerRequest.newBuilder()
+                            .setChange(BrokerChange.REPLACE)
+                            .setBroker(3)
+                            .setSuccessor(4)
+                            .build());
+
+            AtomicLong purgeAt = new AtomicLong(4L << 20);
+            Awaitility.await("all replicas are in place").atMost(LONG).until(() -> {
+                long read = figure(added, "millrace_copies_read_bytes_total");
+                assertThat(read).as("bytes transferred").isLessThan(2L * acknowledged * FILLING.length());
+                if (read >= purgeAt.get()) {
+                    purgeAt.addAndGet((long) acknowledged * FILLING.length() + (8L << 20));
+                    purgeLogs(cluster, topic);
+                }
+                return added.broker.shards().applied(1) > 0
+                        && cluster.describe(1).getMovesList().isEmpty();
+            });
+
+            assertServes(cluster, 4, topic);
+            assertAllThere(cluster, topic);
+        }
+    }
+
+    /** Purges all present entries of shard 1 on brokers 1 and 2. A new term closes the open segment of the Raft log. */
+    private void purgeLogs(TestCluster cluster, TopicDescription topic) {
+        writeSome(cluster, topic);
+        List<TestBroker> both = List.of(cluster.broker(1), cluster.broker(2));
+        long applied = cluster.broker(1).broker.shards().applied(1);
+        Awaitility.await("the logs are purged").atMost(LONG).ignoreExceptions().until(() -> {
+            int leader = cluster.leader(1, topic, 0);
+            RatisHost raft = cluster.broker(leader).broker.shards().raft();
+            RaftVoter other = raft.replicas(1).voters().stream()
+                    .filter(voter -> voter.brokerId() == 3 - leader)
+                    .findFirst()
+                    .orElseThrow();
+            raft.transfer(1, other, 5_000).get();
+            writeSome(cluster, topic);
+            both.forEach(each -> each.broker.shards().required(1).files().checkpoint());
+            return both.stream().allMatch(each -> firstIndex(each) > applied);
+        });
     }
 
     @Test

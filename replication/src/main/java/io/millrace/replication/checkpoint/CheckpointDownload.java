@@ -9,6 +9,10 @@ import io.millrace.storage.file.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,7 +32,8 @@ import org.slf4j.LoggerFactory;
  *
  * A run may be interrupted at any step by an error, a crash or a power failure. The next run may copy the same
  * checkpoint, or a later one of the same replica. It identifies the existing chunks by their checksums and does not
- * read them again. There is no other record of progress that could be wrong.
+ * read them again. No other record of progress is stored. A further run of the same object does not even read
+ * the immutable files that it has verified, so its duration depends on what was written since, not on the shard's size.
  *
  * <p>One thread at a time calls {@link #run} and {@link #discard}; this thread must not be interrupted. Any thread may
  * read the metrics. Memory: one chunk.
@@ -47,6 +52,9 @@ public final class CheckpointDownload {
     private final Pace pace;
 
     private final ByteBuffer buffer = FileOps.alignedBuffer(CheckpointFile.CHUNK_BYTES);
+
+    /** Immutable files that are complete and durable here, with their checksums. */
+    private final Map<CheckpointFile, int[]> verified = new HashMap<>();
 
     private volatile long totalBytes;
     private volatile long doneBytes;
@@ -93,13 +101,21 @@ public final class CheckpointDownload {
         totalBytes = manifest.bytes();
         doneBytes = 0;
         LOG.info("Downloading {}; {} files are already present", manifest, here.size());
+        forgetChanged(source, manifest, here);
         for (CheckpointFile file : manifest.files()) {
+            if (verified.containsKey(file)) {
+                count(file.bytes());
+                continue;
+            }
             int[] checksums = source.checksums(file);
             if (checksums.length != file.chunks()) {
                 throw new IOException("unexpected number of checksums for " + file + ": " + checksums.length);
             }
             if (!copy(source, file, checksums, here.contains(file.name()))) {
                 return false;
+            }
+            if (file.isImmutable()) {
+                verified.put(file, checksums);
             }
         }
         local(() -> {
@@ -108,6 +124,22 @@ public final class CheckpointDownload {
         });
         LOG.info("Downloaded {}; {} bytes were transferred in this attempt", manifest, readBytes);
         return true;
+    }
+
+    /**
+     * Forgets verified files that have grown or are gone. If the source has installed a checkpoint itself, all its files
+     * were replaced under the same names; the largest one serves as a sample.
+     */
+    private void forgetChanged(CheckpointSource source, CheckpointManifest manifest, Set<String> here)
+            throws IOException {
+        Set<CheckpointFile> listed = Set.copyOf(manifest.files());
+        verified.keySet().removeIf(file -> !listed.contains(file) || !here.contains(file.name()));
+        CheckpointFile sample = verified.keySet().stream()
+                .max(Comparator.comparingLong(CheckpointFile::bytes))
+                .orElse(null);
+        if (sample != null && !Arrays.equals(verified.get(sample), source.checksums(sample))) {
+            verified.clear();
+        }
     }
 
     private void checkSpace(CheckpointManifest manifest, Set<String> here) {
@@ -206,7 +238,7 @@ public final class CheckpointDownload {
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // single writer
-    private void count(int bytes) {
+    private void count(long bytes) {
         doneBytes += bytes;
     }
 

@@ -23,6 +23,11 @@ public record CheckpointFile(String name, long bytes) {
         }
     }
 
+    /** Whether these bytes are the same in every later checkpoint of the replica that has the file. */
+    boolean isImmutable() {
+        return name.startsWith(LOG + "/") || name.endsWith(".sst");
+    }
+
     int chunks() {
         return (int) ((bytes + CHUNK_BYTES - 1) / CHUNK_BYTES);
     }

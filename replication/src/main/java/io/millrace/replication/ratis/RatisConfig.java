@@ -45,13 +45,23 @@ public record RatisConfig(
      *
      * @param entries maximum entries in the Raft log
      * @param payloadBytes maximum bytes of their payload in the shard log
+     * @param brokerEntries maximum entries in all Raft logs of this broker together
      */
-    public record Retained(long entries, long payloadBytes) {
+    public record Retained(long entries, long payloadBytes, long brokerEntries) {
         public Retained {
             if (entries < 1 || payloadBytes < 1) {
                 throw new IllegalArgumentException(
                         "invalid Raft log retention: " + entries + " entries, " + payloadBytes + " bytes");
             }
+        }
+
+        public Retained(long entries, long payloadBytes) {
+            this(entries, payloadBytes, Long.MAX_VALUE);
+        }
+
+        /** Returns the limits of each log while the broker has this many replicas. */
+        Retained among(int replicas) {
+            return new Retained(Math.max(1, Math.min(entries, brokerEntries / Math.max(1, replicas))), payloadBytes);
         }
 
         /** The default limits. An entry takes some hundred bytes of heap. */

@@ -198,7 +198,16 @@ public final class RatisHost implements AutoCloseable {
             return false;
         }
         RatisLog<R> ratisLog = new RatisLog<>(
-                name, groupId, current, config, group, port, exchange, () -> events.behind(shard), failStop);
+                name,
+                groupId,
+                current,
+                config,
+                group,
+                port,
+                exchange,
+                () -> config.retained().among(logs.size()),
+                () -> events.behind(shard),
+                failStop);
         damaged.remove(shard);
         logs.put(shard, ratisLog);
         stateMachines.put(groupId, ratisLog.stateMachine());

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
@@ -101,6 +102,7 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
             RaftGroupSpec<R> group,
             RaftPort port,
             @Nullable PayloadExchange exchange,
+            Supplier<RatisConfig.Retained> limits,
             Runnable behind,
             FailStop failStop) {
         this.name = name;
@@ -113,8 +115,8 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         this.nanos = config.nanos();
         this.proposalTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(config.proposalTimeoutMillis());
         this.stallTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(config.stallTimeoutMillis());
-        this.retained = new RetainedLog(config.retained());
-        this.retainedForCopies = new RetainedLog(config.retained().forCopies());
+        this.retained = new RetainedLog(limits);
+        this.retainedForCopies = new RetainedLog(() -> limits.get().forCopies());
         this.proposals = new Proposals<>(name);
         this.leadership = new LeadershipView(name, group.machine()::onLeadership);
         this.payloads = new ShardPayloads(group.shard(), group.shardLog(), group.machine()::payload, nanos);

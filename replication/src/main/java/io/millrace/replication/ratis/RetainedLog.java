@@ -3,6 +3,7 @@ package io.millrace.replication.ratis;
 import io.millrace.replication.ratis.RatisConfig.Retained;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Supplier;
 
 /**
  * Determines how far a Raft log may be purged. Pure; used by one checkpoint at a time. The log is purged up to the
@@ -13,11 +14,11 @@ final class RetainedLog {
     /** The applied index and payload bytes at the time of a checkpoint. */
     private record Mark(long raftIndex, long payloadBytes) {}
 
-    private final Retained bounds;
+    private final Supplier<Retained> limits;
     private final Deque<Mark> marks = new ArrayDeque<>();
 
-    RetainedLog(Retained bounds) {
-        this.bounds = bounds;
+    RetainedLog(Supplier<Retained> limits) {
+        this.limits = limits;
     }
 
     /**
@@ -27,6 +28,7 @@ final class RetainedLog {
      * @return the last index that may be purged
      */
     long purgeable(long checkpointed, long everywhere, long payloadBytes) {
+        Retained bounds = limits.get();
         marks.addLast(new Mark(checkpointed, payloadBytes));
         long tooOld = checkpointed - bounds.entries();
         while (!marks.isEmpty() && payloadBytes - marks.peekFirst().payloadBytes() > bounds.payloadBytes()) {

@@ -194,6 +194,33 @@ class CheckpointDownloadTest {
         assertComplete();
     }
 
+    @Test
+    void aFurtherRunIsThrottledOnlyForWhatHasChanged() throws Exception {
+        AtomicInteger taken = new AtomicInteger();
+        CheckpointDownload download = download(bytes -> taken.addAndGet(bytes) > 0);
+        download.run(source);
+        taken.set(0);
+        moveOn(3);
+
+        assertThat(download.run(source)).isTrue();
+
+        assertThat(taken).hasValue(6_000 + source.bytes("index/CURRENT").length);
+        assertThat(download.doneBytes()).isEqualTo(total());
+        assertComplete();
+    }
+
+    @Test
+    void aFurtherRunNoticesThatTheSourceHasReplacedItsFiles() throws Exception {
+        CheckpointDownload download = download();
+        download.run(source);
+        source.files.putAll(MemorySource.random(8).files);
+        moveOn(3);
+
+        assertThat(download.run(source)).isTrue();
+
+        assertComplete();
+    }
+
     /** As a replica does: tables of its index come and go, files of its log are added. */
     private void moveOn(int number) {
         source.mark = new AppliedMark(4, 900 + number, new LogPosition(3, 64));

@@ -5,6 +5,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,8 @@ public final class Reconciler {
     private final int maxMoves;
     private final List<Step> steps = new ArrayList<>();
     private final Map<Integer, Move> moves = new TreeMap<>();
-    private int moving;
+    /** Number of moves in progress that each broker sends or receives. */
+    private final Map<Integer, Integer> moving = new HashMap<>();
 
     private Reconciler(ClusterImage image, Seen seen, Set<Integer> busy, int maxMoves) {
         this.image = image;
@@ -49,7 +51,7 @@ public final class Reconciler {
 
     /**
      * @param busy shards with a step in progress
-     * @param maxMoves maximum number of shards whose replicas are copied at the same time
+     * @param maxMoves maximum number of shards that one broker sends or receives at the same time
      */
     public static Plan plan(ClusterImage image, Seen seen, Set<Integer> busy, int maxMoves) {
         Reconciler reconciler = new Reconciler(image, seen, busy, maxMoves);
@@ -113,21 +115,27 @@ public final class Reconciler {
         if (missing.isEmpty() && surplus.isEmpty()) {
             return;
         }
-        boolean isFull = moving >= maxMoves;
+        Set<Integer> involved = brokers(missing);
+        involved.add(shard.leader().broker());
+        boolean isFull = involved.stream().anyMatch(broker -> moving.getOrDefault(broker, 0) >= maxMoves);
         String copying = copying(id, missing);
         if (busy.contains(id) || shard.isChanging() || copying != null) {
-            moving++;
+            count(involved);
             add(id, missing, surplus, copying == null ? catchingUp(id, shard, missing) : copying, false);
         } else {
             Next next = isFull
                     ? new Next(null, "waiting for other shards to be moved")
                     : next(id, shard, wanted, missing, surplus);
             if (next.step() != null) {
-                moving++;
+                count(involved);
                 steps.add(next.step());
             }
             add(id, missing, surplus, next.state(), next.step() == null);
         }
+    }
+
+    private void count(Set<Integer> involved) {
+        involved.forEach(broker -> moving.merge(broker, 1, Integer::sum));
     }
 
     private void add(int shard, Set<Seat> missing, Set<Seat> surplus, String state, boolean waits) {
@@ -189,7 +197,7 @@ public final class Reconciler {
                 obstacle = why;
             } else if (!seen.isOpen(seat, id)) {
                 return new Next(new Step.Open(id, seat), "broker " + seat.broker() + " is creating a replica");
-            } else if (seen.applied(seat, id) + 1 < shard.firstIndex()) {
+            } else if (!shard.log().continues(seen.applied(seat, id))) {
                 return new Next(
                         new Step.Copy(id, seat, shard.leader().broker()),
                         "broker " + seat.broker() + " is copying the shard, because the leader's log starts at entry "

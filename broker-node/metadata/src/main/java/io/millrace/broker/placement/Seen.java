@@ -63,6 +63,10 @@ public record Seen(Map<Integer, Broker> brokers, Map<Integer, Shard> shards) {
             voters = Set.copyOf(voters);
             indexes = Map.copyOf(indexes);
         }
+
+        LogWindow log() {
+            return new LogWindow(firstIndex, index);
+        }
     }
 
     /** Returns the broker's report; null: the broker does not answer, or has another replica of the shard by now. */

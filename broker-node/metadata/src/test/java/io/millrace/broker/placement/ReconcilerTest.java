@@ -256,6 +256,18 @@ final class ReconcilerTest {
         assertThat(plan.moves().get(1).waits()).isTrue();
     }
 
+    @Test
+    void movesBetweenDifferentBrokersDoNotWaitForEachOther() {
+        ClusterImage image = Images.of(brokers(4), Map.of(1, List.of(3), 2, List.of(4), 3, List.of(4)));
+        Seen seen = new Seen(
+                Map.of(1, alive(1, 3), 2, alive(2), 3, alive(), 4, alive()),
+                Map.of(1, shard(1, 10, Map.of()), 2, shard(2, 10, Map.of()), 3, shard(1, 10, Map.of())));
+
+        assertThat(Reconciler.plan(image, seen, Set.of(), 1).steps())
+                .extracting(Step::shard)
+                .containsExactly(1, 2);
+    }
+
     /** A cluster as the planner thinks that it is: steps fail, are cut off, or are done; leaders change. */
     private static final class Model {
         final Random random;

@@ -3,15 +3,40 @@ package io.millrace.broker.copy;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.peer.PeerClient;
 import io.millrace.broker.peer.RemoteCheckpoint;
+import io.millrace.broker.placement.LogWindow;
+import io.millrace.error.FaultException;
 import io.millrace.replication.RaftVoter;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The brokers that a shard is copied from.
  *
  * @param self id of this broker
  */
-public record CopySources(int self, LeaderTable leaders, PeerClient peers) {
+public record CopySources(int self, LeaderTable leaders, PeerClient peers, LongSupplier nanos) {
+    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Returns the entries that the shard's leader has; null: no leader answers. */
+    @Nullable
+    LogWindow leadersLog(int shard) {
+        int leader = leader(shard);
+        if (leader == LeaderTable.UNKNOWN) {
+            return null;
+        }
+        try {
+            return peers.status(leader, nanos.getAsLong() + ANSWER_NANOS).replicas().stream()
+                    .filter(replica -> replica.shard() == shard && replica.leading())
+                    .map(replica -> new LogWindow(replica.firstIndex(), replica.appliedIndex()))
+                    .findFirst()
+                    .orElse(null);
+        } catch (FaultException e) {
+            return null;
+        }
+    }
+
     /** Returns the leader of the shard; {@link LeaderTable#UNKNOWN} where it is not known, or is this broker. */
     int leader(int shard) {
         int leader = leaders.broker(shard);

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Copies shards from other brokers, where a replica here lacks entries that no Raft log contains any more. The leader's
  * broker keeps a checkpoint, which is copied while the old replica is open. Then the old replica is closed, replaced by
  * the copy, and opened again. Raft continues from there. After an error or a restart, the copy resumes: files that are
- * complete are not copied again.
+ * complete are not copied again. A busy shard is copied in several {@link CopyPasses passes}.
  *
  * <p>When the copy is complete, a member's replica is replaced only if its leader reports again that it is behind. With
  * that report Raft also sends the newest configuration.
@@ -192,9 +192,11 @@ public final class ReplicaCopies implements AutoCloseable {
                 new CheckpointDownload(shard, shards.paths(shard), reserveBytes, DiskFiles.direct(), given(shard));
         running = download;
         try {
-            RemoteCheckpoint checkpoint = open(next, download.begunFrom());
-            copying = checkpoint.broker();
-            copy(next, checkpoint, download);
+            CopyPasses passes = new CopyPasses();
+            long begun = nanos.getAsLong();
+            while (!pass(next, download, passes, begun)) {
+                LOG.info("Copying what was written to shard {} during the last pass", shard);
+            }
         } finally {
             running = null;
             readBytes.addAndGet(download.readBytes());
@@ -222,21 +224,26 @@ public final class ReplicaCopies implements AutoCloseable {
         return sources.open(leader, next.shard());
     }
 
-    private void copy(Wanted next, RemoteCheckpoint checkpoint, CheckpointDownload download)
+    /** Copies the newest checkpoint and installs it. Returns false if another pass is needed first. */
+    private boolean pass(Wanted next, CheckpointDownload download, CopyPasses passes, long begun)
             throws IOException, InterruptedException {
         int shard = next.shard();
+        RemoteCheckpoint checkpoint = open(next, download.begunFrom());
         int source = checkpoint.broker();
-        long begun = nanos.getAsLong();
+        copying = source;
         boolean isUsed = false;
         try {
             long made = nanos.getAsLong();
             if (!download.run(checkpoint)) {
-                return;
+                return true;
+            }
+            if (isOutdated(checkpoint, passes)) {
+                return false;
             }
             wanted.progress("was copied from broker " + source + " and is waiting for its leader");
             boolean isNeeded = next.isOrdered() || wanted.awaitBehind(shard, made, STILL_BEHIND_NANOS);
             if (wanted.isGivenUp(shard)) {
-                return;
+                return true;
             }
             isUsed = isNeeded && shards.install(shard);
             if (isUsed) {
@@ -253,12 +260,22 @@ public final class ReplicaCopies implements AutoCloseable {
                 LOG.info("Shard {} no longer needs to be copied", shard);
                 var unused = download.discard();
             }
+            return true;
         } finally {
             // For a replica that is still to become a member, the source keeps its log until the lease ends.
             if (!isUsed || !next.isOrdered()) {
                 checkpoint.close();
             }
         }
+    }
+
+    private boolean isOutdated(RemoteCheckpoint copied, CopyPasses passes) throws IOException {
+        CopyPasses.Next next = passes.after(copied.manifest().mark().raftIndex(), sources.leadersLog(copied.shard()));
+        // A source that does not lead may be behind itself. Its copy is installed, so that the next is from the leader.
+        if (next == CopyPasses.Next.GIVE_UP && copied.broker() == sources.leader(copied.shard())) {
+            throw new IOException("the shard is written faster than it is copied; raise cluster.copy-rate");
+        }
+        return next == CopyPasses.Next.REPEAT;
     }
 
     /** Limits the rate, and stops the copy when it is cancelled. */

@@ -324,14 +324,6 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Returns the number of shards of the cluster, the metadata shard included. A broker has one replica of each at
-     * most.
-     */
-    public int shardCount() {
-        return formation.dataShards() + 1;
-    }
-
-    /**
      * Whether this is one of the first brokers, and starts for the first time. A replica that it creates later is empty
      * while the others are not, and has no vote yet.
      */

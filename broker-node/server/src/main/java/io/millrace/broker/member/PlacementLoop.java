@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
 final class PlacementLoop {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementLoop.class);
 
-    /** Maximum number of shards whose replicas are copied at the same time. */
+    /** Maximum number of shards that one broker sends or receives at the same time. */
     private static final int MAX_MOVES = 2;
 
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(30);

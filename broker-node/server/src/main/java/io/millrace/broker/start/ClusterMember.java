@@ -70,14 +70,14 @@ final class ClusterMember implements ClusterRole {
         host.changes().onLeadership(membership::leadershipChanged);
         StuckReplicas stuck = new StuckReplicas(parts.pool("mending", 1));
         OpenShards shards = opening.open(
-                membership.shardIds(directory),
-                membership.replicated(directory, stuck, opening.retained(membership.shardCount())));
+                membership.shardIds(directory), membership.replicated(directory, stuck, opening.retained()));
         stuck.opened(shards);
         ReplicaCopies copies = parts.add(
                 "copies",
                 new ReplicaCopies(
                                 shards,
-                                new CopySources(host.brokerId(), membership.leaders(), membership.peers()),
+                                new CopySources(
+                                        host.brokerId(), membership.leaders(), membership.peers(), host.nanos()),
                                 config.copies().rate(),
                                 config.storage().diskReserveBytes(),
                                 host.nanos(),

@@ -86,14 +86,12 @@ final class ShardOpening {
     /**
      * Limits the Raft log entries that are retained for replicas that are behind. The retained entries of all shards
      * together use at most their part of the heap.
-     *
-     * @param shards maximum number of shards with a replica here
      */
-    RatisConfig.Retained retained(int shards) {
-        long most = Runtime.getRuntime().maxMemory() / HEAP_PART / ENTRY_BYTES / shards;
+    RatisConfig.Retained retained() {
         return new RatisConfig.Retained(
-                Math.max(1, Math.min(host.config().copies().retainedEntries(), most)),
-                host.config().copies().retainedBytes());
+                host.config().copies().retainedEntries(),
+                host.config().copies().retainedBytes(),
+                Runtime.getRuntime().maxMemory() / HEAP_PART / ENTRY_BYTES);
     }
 
     private OpenShards.Settings settings() {
