@@ -10,6 +10,7 @@ import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
+import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.LayoutCommand;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.OnBehalf;
@@ -54,6 +55,7 @@ class DescriptorTest {
                         ClaimRequest.getDescriptor(),
                         VerifyReplicasRequest.getDescriptor(),
                         EntryHeader.getDescriptor(),
+                        ImportRequest.getDescriptor(),
                         MetadataEntry.getDescriptor(),
                         LayoutCommand.getDescriptor(),
                         StatusRequest.getDescriptor(),

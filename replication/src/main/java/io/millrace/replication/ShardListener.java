@@ -18,6 +18,9 @@ public interface ShardListener {
     /** An entry that this replica has applied left dead or expired messages in a queue of a topic. */
     default void messagesDied(UUID topic) {}
 
+    /** This replica has set or lifted the fence of partitions or slots, and readers see that. */
+    default void fencesChanged() {}
+
     /** Bytes of the shard's log were made durable. {@code nanos}: the duration of the force alone. */
     default void forced(long nanos) {}
 

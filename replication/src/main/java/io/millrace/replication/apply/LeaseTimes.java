@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,10 @@ public final class LeaseTimes {
     /** The queues of a topic. */
     private static final class OfTopic {
         private final ConcurrentMap<Place, Memory> memories = new ConcurrentHashMap<>();
+
+        /** When the fences of partitions were lifted, by number. */
+        private final ConcurrentMap<Integer, Long> resumedNanos = new ConcurrentHashMap<>();
+
         private volatile int orders;
 
         private void release(UUID queue) {
@@ -150,6 +155,19 @@ public final class LeaseTimes {
         }
     }
 
+    /** Counts the end of a fence as a lease of any record: workers may hold leases that another shard has granted. */
+    void resumed(List<PartitionId> partitions) {
+        long now = nanos.getAsLong();
+        partitions.stream()
+                .collect(Collectors.groupingBy(
+                        PartitionId::topic, Collectors.mapping(PartitionId::number, Collectors.toSet())))
+                .forEach((id, numbers) -> {
+                    OfTopic topic = topics.computeIfAbsent(id, any -> new OfTopic());
+                    numbers.forEach(number -> topic.resumedNanos.put(number, now));
+                    topic.memories.keySet().removeIf(place -> numbers.contains(place.number()));
+                });
+    }
+
     private Memory remember(UUID topic, Place place) {
         return topics.computeIfAbsent(topic, any -> new OfTopic())
                 .memories
@@ -171,7 +189,11 @@ public final class LeaseTimes {
      */
     public long lastNanos(PartitionId partition, UUID queue) {
         Memory memory = memory(partition, queue);
-        return memory == null ? openedNanos : memory.lastNanos;
+        if (memory != null) {
+            return memory.lastNanos;
+        }
+        OfTopic topic = topics.get(partition.topic());
+        return topic == null ? openedNanos : topic.resumedNanos.getOrDefault(partition.number(), openedNanos);
     }
 
     /** Returns a counter that rises after an erasure or compaction has changed stored records. */

@@ -6,6 +6,9 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.TopicStatus;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.reassignment.Fences;
+import io.millrace.replication.state.row.FencedRow;
+import io.millrace.storage.Rows;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -30,6 +33,13 @@ public final class PartitionTable {
         return Fault.of(ErrorCode.UNKNOWN_PARTITION, "partition/" + partition, "the partition is not in this shard");
     }
 
+    /** As {@link #unknown}, but retriable if the partition is in transit, or has left the shard. */
+    public static Fault absent(Rows rows, PartitionId partition) {
+        return FencedRow.hasMoved(rows, partition)
+                ? Fences.REFUSAL.fault("partition/" + partition)
+                : unknown(partition);
+    }
+
     @Nullable
     public Partition get(PartitionId id) {
         TopicPartitions topic = topics.get(id.topic());
@@ -42,6 +52,17 @@ public final class PartitionTable {
                         .put(partition)
                 ? 1
                 : 0;
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // there is only one writer
+    void remove(PartitionId id) {
+        TopicPartitions topic = topics.get(id.topic());
+        if (topic != null && topic.remove(id.number())) {
+            size--;
+            if (topic.isEmpty()) {
+                topics.remove(id.topic());
+            }
+        }
     }
 
     /** Removes the partitions of a topic, and returns them. */

@@ -15,8 +15,13 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.apply.Applier;
 import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.reassignment.Fences;
+import io.millrace.replication.state.reassignment.ReassignmentCommand;
+import io.millrace.replication.state.reassignment.ReassignmentCommand.FenceSet;
+import io.millrace.replication.state.reassignment.ReassignmentCommand.ReassignmentEnded;
 import io.millrace.replication.state.row.FrameRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.ReassignmentRow;
 import io.millrace.replication.state.row.ShardRow;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.Extent;
@@ -31,6 +36,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +64,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
     private final ShardListener listener;
     private final Watchers watchers;
     private final PartitionTable table;
+    private final Tenures tenures;
     private final NewestExtents newest = new NewestExtents();
     private final OwnerEpochs owners = new OwnerEpochs();
     private final EntrySequence appliedEntries = new EntrySequence();
@@ -97,6 +104,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
         try (PartitionIndex.View view = index.view()) {
             this.timeMicros = ShardRow.timeMicros(view);
             this.table = new PartitionTable(PartitionRow.all(view));
+            this.tenures = new Tenures(table, ReassignmentRow.get(view));
         }
     }
 
@@ -106,6 +114,10 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
 
     public PartitionTable table() {
         return table;
+    }
+
+    public Tenures tenures() {
+        return tenures;
     }
 
     public NewestExtents newest() {
@@ -174,9 +186,15 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
             } finally {
                 transaction.unlock();
             }
-            publish(mark, header, touched);
+            List<ShardCommand<?>> accepted = unfenced(header.commands(), result.results());
+            boolean haveFencesChanged = accepted.stream().anyMatch(ReassignmentCommand.class::isInstance)
+                    && publishFences(raftIndex, result);
+            publish(mark, header, accepted, touched);
             count(result);
-            leaseTimes.applied(header.commands());
+            leaseTimes.applied(accepted);
+            if (haveFencesChanged) {
+                listener.fencesChanged();
+            }
         } catch (RuntimeException e) {
             Events heard = events;
             if (heard != null) {
@@ -215,11 +233,43 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
         return touched;
     }
 
-    private void publish(AppliedMark mark, EntryHeader header, List<Partition> touched) {
+    /** Returns the commands that no fence has refused. */
+    private static List<ShardCommand<?>> unfenced(List<ShardCommand<?>> commands, List<CommandResult> results) {
+        return results.contains(Fences.REFUSAL)
+                ? IntStream.range(0, commands.size())
+                        .filter(i -> !Fences.REFUSAL.equals(results.get(i)))
+                        .<ShardCommand<?>>mapToObj(commands::get)
+                        .toList()
+                : commands;
+    }
+
+    /** Returns whether the entry has set or lifted a fence. */
+    private boolean publishFences(long raftIndex, EntryResult result) {
+        boolean hasChanged;
+        try (PartitionIndex.View view = index.view()) {
+            hasChanged = tenures.update(ReassignmentRow.get(view), raftIndex);
+        }
+        for (CommandResult each : result.results()) {
+            if (each instanceof FenceSet fence) {
+                fence.partitions().forEach(table::remove);
+                fence.partitions().forEach(watchers::tell);
+                hasChanged = true;
+            } else if (each instanceof ReassignmentEnded end && !end.resumed().isEmpty()) {
+                leaseTimes.resumed(end.resumed());
+                end.resumed().forEach(id -> tenures.resumed(id, raftIndex));
+                hasChanged = true;
+            }
+        }
+        return hasChanged;
+    }
+
+    private void publish(
+            AppliedMark mark, EntryHeader header, List<ShardCommand<?>> accepted, List<Partition> touched) {
         // Drops come first, so that the partitions in the rows at the end of the entry stay in the table.
         List<PartitionId> dropped = new ArrayList<>();
-        for (ShardCommand<?> command : header.commands()) {
+        for (ShardCommand<?> command : accepted) {
             if (command instanceof ShardCommand.DropPartitions drop) {
+                tenures.dropped(drop.topic());
                 dropped.addAll(table.removeTopic(drop.topic()));
             }
         }

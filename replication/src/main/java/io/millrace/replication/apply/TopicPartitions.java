@@ -31,6 +31,7 @@ final class TopicPartitions {
     private volatile int epochBase = -1;
 
     private volatile TopicStatus status;
+    private int size;
 
     TopicPartitions(UUID topic) {
         this.topic = topic;
@@ -62,7 +63,9 @@ final class TopicPartitions {
         if (epochBase < 0) {
             epochBase = partition.epochBase();
         }
-        if (partition.logEnd() > 0 || partition.epochBase() != epochBase) {
+        if (partition.logEnd() > 0
+                || partition.epochBase() != epochBase
+                || (number < written.length() && written.get(number) != null)) {
             if (number >= written.length()) {
                 written = longer(written, number);
             }
@@ -74,6 +77,7 @@ final class TopicPartitions {
             }
             // written last: a reader that finds the handle also finds the state
             handles.set(number, partition.handle());
+            size++;
         }
         status = new TopicStatus(
                 topic,
@@ -81,6 +85,27 @@ final class TopicPartitions {
                 status.bytes() + partition.bytes() - (before == null ? 0 : before.bytes()),
                 status.ends() + partition.logEnd() - (before == null ? 0 : before.logEnd()));
         return before == null;
+    }
+
+    /** Removes a partition, and returns whether it existed. Its state stays, for a reader that has found the handle. */
+    boolean remove(int number) {
+        Partition before = get(number);
+        if (before == null) {
+            return false;
+        }
+        handles.set(number, NONE);
+        size--;
+        status = new TopicStatus(
+                topic,
+                status.records() - before.records(),
+                status.bytes() - before.bytes(),
+                status.ends() - before.logEnd());
+        return true;
+    }
+
+    /** Only for the thread that writes. */
+    boolean isEmpty() {
+        return size == 0;
     }
 
     private static AtomicIntegerArray longer(AtomicIntegerArray array, int number) {
@@ -109,7 +134,10 @@ final class TopicPartitions {
     /** Returns the partitions that were ever written, by number. */
     Stream<Partition> written() {
         AtomicReferenceArray<@Nullable Partition> states = written;
-        return IntStream.range(0, states.length()).mapToObj(states::get).filter(Objects::nonNull);
+        return IntStream.range(0, states.length())
+                .filter(number -> states.get(number) != null)
+                .mapToObj(this::get)
+                .filter(Objects::nonNull);
     }
 
     /** Whether a partition was ever written. */

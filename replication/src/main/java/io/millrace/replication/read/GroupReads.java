@@ -1,5 +1,6 @@
 package io.millrace.replication.read;
 
+import io.millrace.error.FaultException;
 import io.millrace.replication.GroupStanding;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.apply.PartitionTable;
@@ -11,12 +12,14 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.Subscription;
+import io.millrace.replication.state.reassignment.Fences;
 import io.millrace.replication.state.row.GroupRow;
 import io.millrace.replication.state.row.InstanceRow;
 import io.millrace.replication.state.row.MembersRow;
 import io.millrace.replication.state.row.OwnershipRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
+import io.millrace.replication.state.row.ReassignmentRow;
 import io.millrace.replication.state.row.SubscriptionRow;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
@@ -42,22 +45,32 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
 
     /** Returns the group with a name; null: there is none. */
     public @Nullable Group get(String name) {
-        return source.read(rows -> GroupRow.find(rows, name));
+        return source.read(rows -> {
+            if (new Fences(rows).slot(name)) {
+                throw fenced();
+            }
+            return GroupRow.find(rows, name);
+        });
     }
 
-    /** Returns all groups in this shard, by id. */
+    /** Returns the groups in this shard, by id, except in fenced slots. */
     public List<Group> all() {
-        return list(GroupRow::all);
+        return list(rows -> {
+            Fences fences = new Fences(rows);
+            return GroupRow.all(rows).stream()
+                    .filter(group -> !fences.slot(group.name()))
+                    .toList();
+        });
     }
 
     /** Returns the owners of a group's partitions, if this is its home shard. */
     public List<Ownership> owners(UUID group) {
-        return list(rows -> OwnershipRow.all(rows, group));
+        return list(rows -> OwnershipRow.all(home(rows, group), group));
     }
 
     /** Returns the instance names of a group's members, if this is its home shard. */
     public List<Instance> instances(UUID group) {
-        return list(rows -> InstanceRow.all(rows, group));
+        return list(rows -> InstanceRow.all(home(rows, group), group));
     }
 
     /**
@@ -65,12 +78,12 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
      * members.
      */
     public MembersRow.@Nullable Stored members(UUID group) {
-        return source.read(rows -> MembersRow.get(rows, group));
+        return source.read(rows -> MembersRow.get(home(rows, group), group));
     }
 
     /** Returns the topics that a group reads and where it begins, if this is its home shard. */
     public List<Subscription> subscriptions(UUID group) {
-        return list(rows -> SubscriptionRow.all(rows, group));
+        return list(rows -> SubscriptionRow.all(home(rows, group), group));
     }
 
     /** Returns the position of a group; null: it has none on the partition. Faults: UNKNOWN_PARTITION. */
@@ -83,6 +96,9 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
         return list(rows -> {
             List<Integer> handles = PositionRow.partitionsOf(rows, group);
             List<@Nullable Partition> stored = PartitionRow.getAll(rows, handles);
+            if (stored.contains(null) && ReassignmentRow.get(rows).isInCutover()) {
+                throw fenced();
+            }
             List<@Nullable Position> positions = PositionRow.getAll(rows, handles, group);
             List<GroupStanding> standings = new ArrayList<>(handles.size());
             for (int i = 0; i < handles.size(); i++) {
@@ -112,6 +128,18 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
                 ? extent.maxTimestamp()
                 : TimeUnit.MICROSECONDS.toMillis(
                         dates.applyAsLong(TimeUnit.MILLISECONDS.toMicros(extent.appendedMillis())));
+    }
+
+    /** Returns the rows, unless the group's slot is fenced. */
+    private static Rows home(Rows rows, UUID group) {
+        if (new Fences(rows).group(group)) {
+            throw fenced();
+        }
+        return rows;
+    }
+
+    private static FaultException fenced() {
+        return Fences.REFUSAL.fault("").asException();
     }
 
     private <T> List<T> list(Function<Rows, @Nullable List<T>> read) {

@@ -172,7 +172,11 @@ public final class LogStarts {
     public long first(PartitionId id) {
         Partition partition = table.get(id);
         if (partition == null) {
-            throw PartitionTable.unknown(id).asException();
+            throw serving.call(() -> {
+                try (PartitionIndex.View view = index.view()) {
+                    return PartitionTable.absent(view, id).asException();
+                }
+            });
         }
         if (limits(id).millis() == Retention.UNLIMITED) {
             return partition.logStart();

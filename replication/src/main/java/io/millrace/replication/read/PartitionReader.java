@@ -167,7 +167,7 @@ public final class PartitionReader {
         try (PartitionIndex.View view = index.view()) {
             Partition partition = PartitionRow.find(view, id);
             if (partition == null) {
-                throw PartitionTable.unknown(id).asException();
+                throw PartitionTable.absent(view, id).asException();
             }
             return read.apply(new Snapshot(view, starts.readable(partition, view), resource));
         }

@@ -3,6 +3,7 @@ package io.millrace.replication.read;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.ShardCommand.ProducerKey;
+import io.millrace.replication.state.reassignment.Fences;
 import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ProducerRow;
@@ -28,6 +29,9 @@ public record TransactionReads(GroupReads.Source source) {
     /** Returns null if the shard has no such id. */
     public @Nullable Described describe(String id) {
         return source.read(rows -> {
+            if (new Fences(rows).slot(id)) {
+                throw Fences.REFUSAL.fault("").asException();
+            }
             Transaction found = TransactionRows.get(rows, id);
             return found == null ? null : new Described(found, TransactionRows.participants(rows, found));
         });

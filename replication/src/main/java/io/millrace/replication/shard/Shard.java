@@ -112,6 +112,7 @@ public final class Shard implements AutoCloseable {
     private final ShardFiles files;
     private final GroupReads groups;
     private final QueueReads queues;
+    private final ShardReassignments reassignments;
 
     private final AtomicReference<@Nullable Fault> unavailable = new AtomicReference<>();
 
@@ -162,6 +163,7 @@ public final class Shard implements AutoCloseable {
         this.groups = new GroupReads(this::viewing, this::viewing, starts, this::date);
         this.reader = new PartitionReader(index, machine.table(), machine.newest(), starts, shardLog, stored.known());
         this.files = new ShardFiles(id, shardLog, index, machine, cleaner, dead, this::checkAvailable, nanoTime);
+        this.reassignments = new ShardReassignments(this, machine.tenures(), () -> clock);
     }
 
     private static ByteBuffer payload(ShardLog shardLog, Extent extent) {
@@ -225,7 +227,7 @@ public final class Shard implements AutoCloseable {
     }
 
     /** Returns the current T; before the start, that of the last entry. */
-    private long timeMicros() {
+    long timeMicros() {
         ShardClock running = clock;
         if (running == null) {
             return machine.timeMicros();
@@ -422,7 +424,7 @@ public final class Shard implements AutoCloseable {
     }
 
     /** @param payload batches of the command, which must not change until the future completes */
-    private CompletableFuture<CommandResult> propose(ShardCommand<?> command, ByteBuffer payload, long deadlineNanos) {
+    CompletableFuture<CommandResult> propose(ShardCommand<?> command, ByteBuffer payload, long deadlineNanos) {
         CompletableFuture<CommandResult> future = new CompletableFuture<>();
         submit(new Command(command, payload, resource(), deadlineNanos, nanoTime.getAsLong(), future));
         return future;
@@ -539,8 +541,7 @@ public final class Shard implements AutoCloseable {
 
     /** Returns the leader epochs of a partition, in ascending order. Faults: UNKNOWN_PARTITION. */
     public List<EpochStart> epochs(PartitionId partition) {
-        int handle = handle(partition);
-        List<EpochStart> all = viewing(rows -> EpochRow.all(rows, handle));
+        List<EpochStart> all = viewing(partition, EpochRow::all);
         return all == null ? List.of() : all;
     }
 
@@ -629,7 +630,11 @@ public final class Shard implements AutoCloseable {
 
     private <T> @Nullable T viewing(PartitionId partition, QueueReads.Read<T> read) {
         int handle = handle(partition);
-        return viewing(rows -> read.of(rows, handle));
+        return viewing(rows -> read.of(reassignments.serving(rows, partition, handle), handle));
+    }
+
+    public ShardReassignments reassignments() {
+        return reassignments;
     }
 
     /** Returns the stored extents of this replica, for scrubs, comparisons and repairs. */
@@ -646,7 +651,7 @@ public final class Shard implements AutoCloseable {
         checkAvailable();
         Partition found = machine.table().get(partition);
         if (found == null) {
-            throw PartitionTable.unknown(partition).asException();
+            throw reassignments.absent(partition).asException();
         }
         return found.handle();
     }

@@ -125,6 +125,18 @@ public record StoredBatches(
         return repairing.call(id, () -> read(id, offset, end)).orElse(null);
     }
 
+    /** Reads a whole extent. Faults: CORRUPT. */
+    ByteBuffer verified(PartitionId id, ExtentRow row, List<EpochStart> epochs) {
+        ByteBuffer batches = ByteBuffer.allocate(row.length());
+        try {
+            new ExtentReader(source, row, epochs).readAll(batches);
+        } catch (DamageException e) {
+            extents.known().found(DamagedExtent.of(id, row, e.damage()));
+            throw ExtentReader.fault(e.damage(), "partition/" + id).asException();
+        }
+        return batches.flip();
+    }
+
     private Optional<Stored> read(PartitionId id, long offset, long end) {
         return viewing(id, (view, partition) -> {
             ExtentRow row = ExtentRows.locate(view, partition.handle(), Math.max(offset, partition.logStart()));
@@ -132,17 +144,10 @@ public record StoredBatches(
                 return Optional.empty();
             }
             List<EpochStart> epochs = EpochRow.all(view, partition.handle());
-            ByteBuffer batches = ByteBuffer.allocate(row.length());
-            try {
-                new ExtentReader(source, row, epochs).readAll(batches);
-            } catch (DamageException e) {
-                extents.known().found(DamagedExtent.of(id, row, e.damage()));
-                throw ExtentReader.fault(e.damage(), "partition/" + id).asException();
-            }
             return Optional.of(new Stored(
                     row,
                     EpochRow.epochAt(epochs, row.baseOffset()),
-                    batches.flip(),
+                    verified(id, row, epochs),
                     AbortedRows.overlapping(view, partition, row.baseOffset(), row.lastOffset() + 1)));
         });
     }
@@ -209,7 +214,7 @@ public record StoredBatches(
                     try (PartitionIndex.View view = index.view()) {
                         Partition partition = PartitionRow.find(view, id);
                         if (partition == null) {
-                            throw PartitionTable.unknown(id).asException();
+                            throw PartitionTable.absent(view, id).asException();
                         }
                         return reading.read(view, partition);
                     }

@@ -96,6 +96,43 @@ public record Partition(
         return markers.end() == logEnd ? markers.runStart() : logEnd;
     }
 
+    /** Returns the partition with more imported batches, which end at an offset. */
+    public Partition extendedTo(long end, long addedRecords, long addedBytes) {
+        return new Partition(
+                id,
+                handle,
+                epochBase,
+                firstOffset,
+                logStart,
+                end,
+                end,
+                records + addedRecords,
+                bytes + addedBytes,
+                leaderEpoch,
+                maxTimestamp,
+                checksum,
+                checksumFrom,
+                markers);
+    }
+
+    public Partition withEpochBase(int base) {
+        return new Partition(
+                id,
+                handle,
+                base,
+                firstOffset,
+                logStart,
+                logEnd,
+                lastStableOffset,
+                records,
+                bytes,
+                leaderEpoch,
+                maxTimestamp,
+                checksum,
+                checksumFrom,
+                markers);
+    }
+
     public Partition withLastStableOffset(long offset) {
         return new Partition(
                 id,

@@ -38,6 +38,9 @@ public sealed interface ShardCommand<R extends CommandResult> {
         UUID group();
     }
 
+    /** A command of reassignments. The package {@code reassignment} declares them. */
+    non-sealed interface Reassigning<R extends CommandResult> extends ShardCommand<R> {}
+
     /** A command of transactions. The package {@code transaction} declares them. */
     non-sealed interface Transactional<R extends CommandResult> extends ShardCommand<R> {}
 

@@ -5,6 +5,7 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.Producer;
+import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ProducerRow;
@@ -47,6 +48,11 @@ final class AppliedReads implements Sequencer.AppliedState {
     @Override
     public Participation participation(int partition, long producerId) {
         return OpenRows.get(rows(), partition, producerId);
+    }
+
+    @Override
+    public boolean hasMoved(PartitionId id) {
+        return FencedRow.hasMoved(rows(), id);
     }
 
     Rows rows() {

@@ -7,6 +7,8 @@ import io.millrace.replication.ShardConfig;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.reassignment.ReassignmentCommand.EndReassignment;
+import io.millrace.replication.state.reassignment.ReassignmentCommand.SetFence;
 import io.millrace.replication.state.sequence.JointSequencer;
 import io.millrace.replication.state.sequence.Sequencer;
 import io.millrace.replication.state.sequence.UniqueIds;
@@ -50,6 +52,12 @@ final class EntryAssembler {
     private final UniqueIds ids = new UniqueIds();
     private final AttachedCommands attachments = new AttachedCommands();
 
+    /**
+     * The entry in flight that sets or lifts a fence; -1: none. Nothing follows it until it is applied, so a request is
+     * always applied under the fences under which it was checked.
+     */
+    private long fencingEntry = -1;
+
     /** @param rows the applied rows, which are read only for batches with message ids */
     EntryAssembler(ShardConfig config, Sequencer.AppliedState applied, Supplier<Rows> rows) {
         this.config = config;
@@ -68,6 +76,9 @@ final class EntryAssembler {
     boolean fill(EntryDraft entry, Requests requests, @Nullable EntryDraft newestInFlight) {
         int headerBytes = 0;
         while (entry.size() < config.entryParts()) {
+            if (fencingEntry >= 0) {
+                return false;
+            }
             long room = entry.isEmpty() ? Long.MAX_VALUE : config.entryBytes() - entry.payloadBytes();
             WriteRequest request = requests.poll(room);
             if (request == null) {
@@ -91,6 +102,9 @@ final class EntryAssembler {
                 if (command.command() instanceof WriteMarkers end) {
                     sequencer.end(end, entry.term(), entry.timeMicros()).forEach(entry::add);
                 }
+                if (command.command() instanceof SetFence || command.command() instanceof EndReassignment) {
+                    fencingEntry = sequencer.entry();
+                }
                 entry.add(command);
             } else {
                 throw new AssertionError("unhandled request: " + request);
@@ -113,10 +127,14 @@ final class EntryAssembler {
     void applied(long number) {
         sequencer.applied(number);
         ids.applied(number);
+        if (number >= fencingEntry) {
+            fencingEntry = -1;
+        }
     }
 
     /** Discards the state of all entries in flight, which are lost or applied. Returns the number of the last one. */
     long reset() {
+        fencingEntry = -1;
         sequencer.reset();
         ids.reset(sequencer.entry());
         return sequencer.entry() - 1;

@@ -112,6 +112,11 @@ public final class Histories {
     public static Sequencer.AppliedState applied(Rows rows) {
         return new Sequencer.AppliedState() {
             @Override
+            public boolean hasMoved(PartitionId id) {
+                return false;
+            }
+
+            @Override
             public Participation participation(int partition, long producerId) {
                 return OpenRows.get(rows, partition, producerId);
             }

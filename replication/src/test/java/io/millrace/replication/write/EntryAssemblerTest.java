@@ -38,6 +38,11 @@ class EntryAssemblerTest {
     /** One empty partition, on which the group is at offset 0. */
     private static final Sequencer.AppliedState APPLIED = new Sequencer.AppliedState() {
         @Override
+        public boolean hasMoved(PartitionId id) {
+            return false;
+        }
+
+        @Override
         public Participation participation(int partition, long producerId) {
             return Participation.NONE;
         }

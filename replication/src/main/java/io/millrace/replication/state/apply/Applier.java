@@ -73,7 +73,9 @@ public final class Applier {
             Extent place = payload == null ? new Extent(0, 0, 0) : payload.slice(next, command.payloadBytes());
             next += place.length();
             results.add(CommandTypes.apply(
-                    command, new ApplyContext(context.raftIndex(), time, rows, place, payloads::read, changed::add)));
+                    command,
+                    new ApplyContext(
+                            context.term(), context.raftIndex(), time, rows, place, payloads::read, changed::add)));
         }
         return new EntryResult(parts, results, List.copyOf(changed));
     }

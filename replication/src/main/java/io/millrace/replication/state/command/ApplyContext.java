@@ -17,6 +17,7 @@ import java.util.function.IntConsumer;
  *     readers see the change
  */
 public record ApplyContext(
+        long term,
         long raftIndex,
         long timeMicros,
         Rows rows,

@@ -7,6 +7,7 @@ import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandType.Forwarding;
+import io.millrace.replication.state.reassignment.Fences;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -26,6 +27,7 @@ public final class CommandTypes {
                     PositionCommands.TYPES,
                     WorkQueueCommands.TYPES,
                     TransactionTypes.TYPES,
+                    ReassignmentCommands.TYPES,
                     MaintenanceCommands.TYPES)
             .flatMap(List::stream)
             .toList();
@@ -67,6 +69,10 @@ public final class CommandTypes {
 
     /** Applies a command to the rows of the context. Returns its result or a refusal. */
     public static <R extends CommandResult> CommandResult apply(ShardCommand<R> command, ApplyContext context) {
+        if (new Fences(context.rows()).refuses(command)) {
+            context.retainPayload();
+            return Fences.REFUSAL;
+        }
         return typeOf(command).applier().apply(command, context);
     }
 

@@ -29,6 +29,7 @@ import io.millrace.replication.state.ShardCommand.SetOwners;
 import io.millrace.replication.state.ShardCommand.Subscribe;
 import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.reassignment.Fences;
 import io.millrace.replication.state.row.GroupRow;
 import io.millrace.replication.state.row.InstanceRow;
 import io.millrace.replication.state.row.MembersRow;
@@ -263,7 +264,7 @@ final class GroupCommands {
 
     /** Deletes positions even if the group's own row is in another shard. */
     private static CommandResult drop(DropGroup command, Rows rows) {
-        Group group = GroupRow.get(rows, command.group());
+        Group group = new Fences(rows).group(command.group()) ? null : GroupRow.get(rows, command.group());
         if (group != null) {
             OwnershipRow.all(rows, command.group())
                     .forEach(one -> OwnershipRow.delete(rows, command.group(), one.partition()));

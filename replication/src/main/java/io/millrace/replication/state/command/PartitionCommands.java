@@ -25,6 +25,7 @@ import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.EpochRow;
+import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.replication.state.row.ShardRow;
@@ -126,6 +127,7 @@ final class PartitionCommands {
             }
             gone++;
         }
+        FencedRow.forgetTopic(rows, command.topic());
         return new PartitionsDropped(gone, drop.bytes(), false);
     }
 

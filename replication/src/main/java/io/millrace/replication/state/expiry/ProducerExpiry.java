@@ -2,11 +2,13 @@ package io.millrace.replication.state.expiry;
 
 import io.millrace.replication.state.ShardCommand.ExpireProducers;
 import io.millrace.replication.state.ShardCommand.ProducerKey;
+import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.replication.state.row.ShardRow;
 import io.millrace.storage.Rows;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,9 +35,10 @@ public final class ProducerExpiry {
             return null; // no entry yet
         }
         long before = time - expiryMicros;
+        Set<Integer> fenced = FencedRow.handles(rows);
         List<ProducerKey> found = new ArrayList<>();
         ProducerRow.scan(rows, behind, (key, producer) -> {
-            if (producer.isIdleSince(before)) {
+            if (producer.isIdleSince(before) && !fenced.contains(key.partition())) {
                 found.add(key);
             }
             return found.size() < AT_ONCE;

@@ -5,6 +5,7 @@ import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,27 @@ public final class GroupRow {
     public static void delete(Rows rows, Group group) {
         rows.delete(Family.COORDINATOR, lookupKey(group.name()));
         rows.delete(Family.COORDINATOR, key(group.id()));
+    }
+
+    /** Returns the ids of the groups in some slots. */
+    public static List<UUID> inSlots(Rows rows, Collection<Integer> slots) {
+        return slots.isEmpty()
+                ? List.of()
+                : all(rows).stream()
+                        .filter(group -> slots.contains(Slots.of(group.name())))
+                        .map(Group::id)
+                        .toList();
+    }
+
+    /** Updates the lookup row before a group's row gets a value; null: before it is deleted. */
+    static void updateLookup(Rows rows, byte[] key, byte @Nullable [] value) {
+        UUID id = RowBytes.uuid(ByteBuffer.wrap(key).position(1));
+        Group known = get(rows, id);
+        if (value != null) {
+            put(rows, decode(id, value));
+        } else if (known != null) {
+            delete(rows, known);
+        }
     }
 
     public static byte[] encode(Group group) {

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -90,10 +91,11 @@ public final class OpenRows {
         byte[] from = after == null
                 ? new byte[0]
                 : Arrays.copyOf(key(after.partition(), BY_PRODUCER, after.producerId()), KEY_BYTES + 1);
+        Set<Integer> fenced = FencedRow.handles(rows);
         List<Keyed> page = new ArrayList<>();
         rows.scan(Family.OPEN, from, key(-1, BY_PRODUCER, -1), (key, value) -> {
             ByteBuffer in = ByteBuffer.wrap(key);
-            if (in.get(4) == BY_PRODUCER) {
+            if (in.get(4) == BY_PRODUCER && !fenced.contains(in.getInt(0))) {
                 page.add(new Keyed(new ProducerKey(in.getInt(0), in.getLong(5)), decode(value)));
             }
             return page.size() < limit;

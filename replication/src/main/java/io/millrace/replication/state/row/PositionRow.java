@@ -98,9 +98,10 @@ public final class PositionRow {
         return partitions;
     }
 
-    /** Deletes all positions of a group. Returns how many there were. */
+    /** Deletes the positions of a group, except on fenced partitions. Returns how many there were. */
     public static int deleteAllOf(Rows rows, UUID group) {
         List<Integer> partitions = partitionsOf(rows, group);
+        partitions.removeIf(partition -> FencedRow.exists(rows, partition));
         partitions.forEach(partition -> delete(rows, partition, group));
         return partitions.size();
     }
@@ -108,6 +109,17 @@ public final class PositionRow {
     public static void delete(Rows rows, int partition, UUID group) {
         rows.delete(Family.POSITIONS, key(partition, group));
         rows.delete(Family.POSITIONS, lookupKey(group, partition));
+    }
+
+    /** Writes or deletes the lookup row for the key of a position. */
+    static void updateLookup(Rows rows, byte[] key, boolean exists) {
+        ByteBuffer in = ByteBuffer.wrap(key);
+        byte[] lookup = lookupKey(RowBytes.uuid(in.position(5)), in.getInt(1));
+        if (exists) {
+            rows.put(Family.POSITIONS, lookup, RowBytes.value(0).array());
+        } else {
+            rows.delete(Family.POSITIONS, lookup);
+        }
     }
 
     public static byte[] encode(Position position) {

@@ -79,7 +79,7 @@ public final class TransactionRows {
         return new Counts(in.getInt(), in.getInt());
     }
 
-    private static void count(Rows rows, int ids, int active) {
+    static void count(Rows rows, int ids, int active) {
         Counts before = counts(rows);
         rows.put(
                 Family.COORDINATOR,
@@ -90,23 +90,27 @@ public final class TransactionRows {
                         .array());
     }
 
+    /** Returns the active transactions, except in fenced slots. */
     public static List<Transaction> active(Rows rows) {
         List<String> ids = new ArrayList<>();
         rows.scan(Family.COORDINATOR, new byte[] {ACTIVE}, new byte[] {ACTIVE + 1}, (key, value) -> ids.add(id(key)));
+        ids.removeIf(ReassignmentRow.get(rows)::fences);
         return ids.stream()
                 .map(id -> Optional.ofNullable(get(rows, id)).orElseThrow(() -> RowBytes.corrupt(WHAT)))
                 .toList();
     }
 
-    /** Returns at most {@code limit} ids that follow one, by slot and id; null: from the first on. */
+    /** Returns at most {@code limit} ids that follow one, by slot and id; null: from the first on. Skips fenced slots. */
     public static List<Transaction> page(Rows rows, @Nullable String after, int limit) {
         byte[] last = after == null ? new byte[] {BY_ID} : key(BY_ID, after);
+        ReassignmentRow reassignment = ReassignmentRow.get(rows);
         List<Transaction> page = new ArrayList<>();
         rows.scan(
                 Family.COORDINATOR,
                 Arrays.copyOf(last, last.length + 1),
                 new byte[] {BY_ID + 1},
-                (key, value) -> page.add(decode(id(key), value)) && page.size() < limit);
+                (key, value) ->
+                        reassignment.fences(id(key)) || (page.add(decode(id(key), value)) && page.size() < limit));
         return page;
     }
 

@@ -14,6 +14,7 @@ import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.reassignment.Fences;
 import io.millrace.replication.state.transaction.Participation;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
 import java.util.ArrayList;
@@ -67,6 +68,9 @@ public final class Sequencer {
         Position position(int partition, UUID group);
 
         Participation participation(int partition, long producerId);
+
+        /** Returns whether a partition that is absent is in transit, or has left the shard. */
+        boolean hasMoved(PartitionId id);
     }
 
     /** The result for a batch. */
@@ -119,7 +123,8 @@ public final class Sequencer {
         BatchHeader batch = wanted.header();
         Partition applied = dropped.containsKey(id.topic()) ? null : appliedState.partition(id);
         if (applied == null) {
-            return new Rejected(ErrorCode.UNKNOWN_PARTITION, "the partition is not in this shard");
+            CommandResult.Refused why = absent(id);
+            return new Rejected(why.code(), why.reason());
         }
         TransactionTag transaction = wanted.transaction();
         if (batch.isControl() || batch.isTransactional() != (transaction != null)) {
@@ -156,6 +161,12 @@ public final class Sequencer {
         Partition after = partition.after(part);
         partitions.put(partition.handle(), after, entry);
         return new Assigned(part, !after.hasOpenRecords());
+    }
+
+    private CommandResult.Refused absent(PartitionId id) {
+        return appliedState.hasMoved(id)
+                ? Fences.REFUSAL
+                : new CommandResult.Refused(ErrorCode.UNKNOWN_PARTITION, "the partition is not in this shard", null);
     }
 
     private Participation participation(int partition, long producerId) {
@@ -309,9 +320,7 @@ public final class Sequencer {
         PartitionId id = move.partition();
         Partition applied = dropped.containsKey(id.topic()) ? null : appliedState.partition(id);
         if (applied == null) {
-            return new PositionsInFlight.Unsound(
-                    new CommandResult.Refused(ErrorCode.UNKNOWN_PARTITION, "the partition is not in this shard", null),
-                    true);
+            return new PositionsInFlight.Unsound(absent(id), true);
         }
         Partition inFlight = partitions.get(applied.handle());
         return positions.judge(move, inFlight == null ? applied : inFlight, timeMicros, entry);

@@ -41,6 +41,7 @@ import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
 import io.millrace.replication.state.queue.RecordFacts;
+import io.millrace.replication.state.reassignment.ReassignmentCommand;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.TransactionCommand;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
@@ -142,7 +143,11 @@ class CommandTypesTest {
     }
 
     private static List<Class<?>> commands() {
-        return Stream.<Class<?>>of(ShardCommand.class, TransactionCommand.class, TransactionCommand.OnId.class)
+        return Stream.<Class<?>>of(
+                        ShardCommand.class,
+                        ReassignmentCommand.class,
+                        TransactionCommand.class,
+                        TransactionCommand.OnId.class)
                 .<Class<?>>flatMap(type -> Stream.of(type.getPermittedSubclasses()))
                 .filter(Class::isRecord)
                 .toList();

@@ -1,0 +1,25 @@
+package io.millrace.replication.reassignment;
+
+import io.millrace.replication.state.EpochStart;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.storage.PartitionIndex;
+import io.millrace.storage.index.ExtentRow;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What a reassignment reads from its source shard. */
+public interface ExportSource {
+    PartitionIndex.View view();
+
+    /** Returns the current shard time. */
+    long timeMicros();
+
+    /**
+     * Returns the verified batches of an extent; null: it was relocated or repaired, and must be looked up again.
+     *
+     * @throws io.millrace.error.FaultException CORRUPT
+     */
+    @Nullable
+    ByteBuffer read(PartitionId id, ExtentRow extent, List<EpochStart> epochs);
+}

@@ -1,0 +1,84 @@
+package io.millrace.replication.state.reassignment;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import io.millrace.internal.v1.ImportStep;
+import io.millrace.internal.v1.ReassignedSet;
+import io.millrace.protocol.UnknownFields;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
+import io.millrace.replication.state.row.Slots;
+import io.millrace.replication.state.row.StateRange;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+import java.util.zip.CRC32C;
+
+/** Decodes the payloads of {@link ReassignmentCommand}s. An invalid one is an {@link UnknownEntryException}. */
+public final class ReassignmentPayloads {
+    private ReassignmentPayloads() {}
+
+    /** @param bytes the first {@link Import#stepLength} bytes of the payload */
+    public static ImportStep step(Import command, ByteBuffer bytes) {
+        ImportStep step = parse(ImportStep.parser(), bytes);
+        check(step.getPrepare());
+        for (ImportStep.Row row : step.getRowsList()) {
+            var unused = StateRange.of(row.getRange());
+        }
+        long batches = step.getLogsList().stream()
+                .flatMap(log -> log.getExtentsList().stream())
+                .mapToLong(ImportStep.Batches::getLength)
+                .sum();
+        if (batches != command.batchesLength() || step.getMaxRows() <= 0) {
+            throw new UnknownEntryException("the import does not match its header");
+        }
+        return step;
+    }
+
+    public static ReassignedSet set(ByteBuffer bytes) {
+        ReassignedSet set = parse(ReassignedSet.parser(), bytes);
+        check(set);
+        return set;
+    }
+
+    public static PartitionId id(ReassignedSet.Member member) {
+        return new PartitionId(new UUID(member.getTopicHigh(), member.getTopicLow()), member.getNumber());
+    }
+
+    public static ReassignedSet.Member member(PartitionId id, long replacements) {
+        return ReassignedSet.Member.newBuilder()
+                .setTopicHigh(id.topic().getMostSignificantBits())
+                .setTopicLow(id.topic().getLeastSignificantBits())
+                .setNumber(id.number())
+                .setReplacements(replacements)
+                .build();
+    }
+
+    public static int checksum(byte[] payload) {
+        CRC32C crc = new CRC32C();
+        crc.update(payload);
+        return (int) crc.getValue();
+    }
+
+    private static void check(ReassignedSet set) {
+        if (set.getSlotsList().stream().anyMatch(slot -> slot < 0 || slot >= Slots.COUNT)
+                || set.getPartitionsList().stream().anyMatch(member -> member.getNumber() < 0)) {
+            throw new UnknownEntryException("the reassignment names an invalid partition or slot");
+        }
+    }
+
+    private static <M extends Message> M parse(Parser<M> parser, ByteBuffer in) {
+        byte[] bytes = new byte[in.remaining()];
+        in.get(bytes);
+        try {
+            UnknownFields.Parsed<M> parsed = UnknownFields.parse(parser, bytes);
+            if (parsed.unknown() != null) {
+                throw new UnknownEntryException("unknown fields in " + parsed.unknown());
+            }
+            return parsed.message();
+        } catch (InvalidProtocolBufferException e) {
+            throw new UnknownEntryException("invalid payload of a reassignment: " + e.getMessage(), e);
+        }
+    }
+}
