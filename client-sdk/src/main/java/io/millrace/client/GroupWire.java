@@ -23,7 +23,8 @@ final class GroupWire {
                 SameName.of(group.getState(), GroupSummary.State.values(), GroupSummary.State.EMPTY),
                 group.getMembers(),
                 group.getOwnedPartitions(),
-                group.getPausedPartitions());
+                group.getPausedPartitions(),
+                group.getProtocol());
     }
 
     static GroupDescription description(DescribeGroupResponse response) {

@@ -6,6 +6,7 @@ import io.millrace.cli.command.Words;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
 import io.millrace.client.GroupDescription;
+import io.millrace.client.GroupSummary;
 import io.millrace.client.MillraceClient;
 import java.time.Duration;
 import java.util.HashMap;
@@ -31,6 +32,9 @@ final class GroupDescribeCommand extends ListingCommand {
         }
         print("group  " + group.group().name());
         print("state  " + Words.of(group.group().state()));
+        if (isShare(group.group())) {
+            print("protocol  share");
+        }
         print("");
         if (!group.members().isEmpty()) {
             print(members(group.members()));
@@ -47,6 +51,10 @@ final class GroupDescribeCommand extends ListingCommand {
         print("lag " + Figures.count(behind, "record")
                 + (unknown == 0 ? "" : ", unknown on " + Figures.count(unknown, "partition")));
         return ExitCode.OK;
+    }
+
+    static boolean isShare(GroupSummary group) {
+        return group.protocol().equals("share");
     }
 
     private static Table members(List<GroupDescription.Member> members) {
@@ -78,9 +86,10 @@ final class GroupDescribeCommand extends ListingCommand {
         group.members().forEach(member -> names.put(member.id(), shortened(member.id())));
         Table table =
                 new Table("PARTITION", "MEMBER", ">EPOCH", ">POSITION", ">END", ">LAG", ">BYTES", "WAITING", "NOTE");
+        boolean isShare = isShare(group.group());
         for (GroupDescription.Partition one : group.partitions()) {
             boolean isKnown = one.problem().isEmpty();
-            boolean hasPosition = isKnown && one.changedAt() != null;
+            boolean hasPosition = isKnown && (isShare || one.changedAt() != null);
             table.row(
                     one.topicPartition(),
                     names.getOrDefault(one.owner(), "-"),
@@ -88,8 +97,8 @@ final class GroupDescribeCommand extends ListingCommand {
                     hasPosition ? Figures.count(one.position()) : "-",
                     isKnown ? Figures.count(one.logEnd()) : "-",
                     isKnown ? Figures.count(one.lagRecords()) : "-",
-                    isKnown ? Figures.bytes(one.lagBytes()) : "-",
-                    one.lagRecords() > 0 ? Figures.duration(Duration.ofMillis(one.lagMillis())) : "-",
+                    isKnown && !isShare ? Figures.bytes(one.lagBytes()) : "-",
+                    one.lagRecords() > 0 && !isShare ? Figures.duration(Duration.ofMillis(one.lagMillis())) : "-",
                     !isKnown ? one.problem() : !hasPosition ? "no commit yet" : one.paused() ? "paused" : "");
         }
         return table;

@@ -26,7 +26,7 @@ final class GroupListCommand extends ListingCommand {
             for (GroupSummary group : listing.groups()) {
                 table.row(
                         group.name(),
-                        Words.of(group.state()),
+                        Words.of(group.state()) + (GroupDescribeCommand.isShare(group) ? " (share)" : ""),
                         group.members(),
                         group.ownedPartitions(),
                         group.pausedPartitions());

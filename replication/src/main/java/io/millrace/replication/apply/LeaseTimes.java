@@ -129,7 +129,7 @@ public final class LeaseTimes {
             if (topic != null) {
                 topic.release(queue.queue());
             }
-        } else if (change instanceof QueueChange.Rest) {
+        } else if (change instanceof QueueChange.Rest || change instanceof QueueChange.Reset) {
             if (memory != null) {
                 memory.rested();
             }

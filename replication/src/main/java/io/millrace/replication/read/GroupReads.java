@@ -14,6 +14,7 @@ import io.millrace.replication.state.Position;
 import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.reassignment.Fences;
 import io.millrace.replication.state.row.GroupRow;
+import io.millrace.replication.state.row.GroupSettingsRow;
 import io.millrace.replication.state.row.InstanceRow;
 import io.millrace.replication.state.row.MembersRow;
 import io.millrace.replication.state.row.OwnershipRow;
@@ -26,6 +27,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -79,6 +81,12 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
      */
     public MembersRow.@Nullable Stored members(UUID group) {
         return source.read(rows -> MembersRow.get(home(rows, group), group));
+    }
+
+    /** Returns the settings of a group, if this is its home shard. */
+    public Map<String, String> settings(UUID group) {
+        Map<String, String> found = source.read(rows -> GroupSettingsRow.get(rows, group));
+        return found == null ? Map.of() : found;
     }
 
     /** Returns the topics that a group reads and where it begins, if this is its home shard. */

@@ -4,7 +4,10 @@ import io.millrace.replication.state.expiry.ProducerExpiry;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -116,6 +119,18 @@ public sealed interface ShardCommand<R extends CommandResult> {
     record RetireGroup(UUID group) implements ShardCommand<GroupChanged> {}
 
     record GroupChanged() implements CommandResult {}
+
+    /** Changes the named settings of a group. An empty value restores the default. Needs formats 3. */
+    record PutGroupSettings(UUID group, Map<String, String> changes) implements ShardCommand<GroupChanged> {
+        public PutGroupSettings {
+            changes = Collections.unmodifiableMap(new TreeMap<>(changes));
+        }
+
+        @Override
+        public int extraHeaderBytes() {
+            return changes.size() * 64;
+        }
+    }
 
     /** Stores where a group begins to read topics. An earlier subscription to the same topic is kept. */
     record Subscribe(UUID group, List<Subscription> subscriptions) implements ShardCommand<GroupChanged> {

@@ -35,7 +35,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state of Kafka's groups. The classic and the consumer protocol both use the kind CLASSIC. A
+ * The replicated state of Kafka's groups. All their protocols use the kind CLASSIC. A
  * front-end coordinates them. Thread safe; calls block for up to their deadline, except where they return a future.
  */
 public record ClassicGroups(
@@ -45,6 +45,7 @@ public record ClassicGroups(
         GroupPositions positions,
         GroupCoordinator coordinator,
         ClassicLink link,
+        ShareGroups shares,
         GroupMemory memory,
         RandomGenerator random,
         LongSupplier nanos) {
@@ -133,6 +134,13 @@ public record ClassicGroups(
     public boolean exists(QualifiedName name) {
         Group group = partitions.shard(partitions.home(name)).groups().get(name.key());
         return group != null && group.kind() == Group.Kind.CLASSIC;
+    }
+
+    /** Returns whether a group has positions. Faults: those of its home shard, and of leaders that do not answer. */
+    public boolean hasPositions(QualifiedName name, long deadlineNanos) {
+        Group group = partitions.shard(partitions.home(name)).groups().get(name.key());
+        return group != null
+                && !positions(group.id(), dataShards(), deadlineNanos).isEmpty();
     }
 
     /** Makes a group without members a classic one. */

@@ -48,7 +48,12 @@ final class ClassicView {
             long ago = members.heard().getOrDefault(one.getId(), MemberView.NEVER);
             // Clients send about three heartbeats in one session timeout.
             boolean isConnected = ago != MemberView.NEVER && ago <= facts.sessionTimeoutNanos() / 2;
-            views.add(new MemberView(id, facts, isConnected, ago, seats.size() - before, Map.of()));
+            int partitions = ShareGroups.isShare(members)
+                    ? one.getTopicsList().stream()
+                            .mapToInt(AssignedTopic::getPartitionsCount)
+                            .sum()
+                    : seats.size() - before;
+            views.add(new MemberView(id, facts, isConnected, ago, partitions, Map.of()));
         }
         return new GroupView(views, List.copyOf(seats.values()), false, members.isRebalancing());
     }

@@ -22,6 +22,7 @@ public final class Explainer {
 
     private final Map<UUID, MemberView> members = new HashMap<>();
     private final boolean claims;
+    private final boolean isShare;
     private final boolean isRebalancing;
     private final long wallMillis;
 
@@ -29,7 +30,8 @@ public final class Explainer {
      * @param group null: it has no members
      * @param wallMillis time of the snapshot, for comparison with timestamps of other brokers
      */
-    Explainer(@Nullable GroupView group, long wallMillis) {
+    Explainer(@Nullable GroupView group, boolean isShare, long wallMillis) {
+        this.isShare = isShare;
         this.claims = group != null && group.claims();
         this.isRebalancing = group != null && group.isRebalancing();
         this.wallMillis = wallMillis;
@@ -57,12 +59,20 @@ public final class Explainer {
         if (standing.lag().records() == 0) {
             return plain(Reason.CAUGHT_UP, "The group has consumed all records.");
         }
+        if (isShare && partition.paused()) {
+            return plain(Reason.PAUSED, "The share group's queue is paused. Run 'millrace queue resume' to resume it.");
+        }
         if (partition.paused()) {
             return plain(
                     Reason.PAUSED, "The partition is paused for this group. Run 'millrace group resume' to resume it.");
         }
         if (members.isEmpty()) {
             return plain(Reason.NO_MEMBERS, "The group has no members.");
+        }
+        if (isShare) {
+            return plain(
+                    Reason.DELIVERING,
+                    "The members share the partition through a work queue. Run 'millrace queue explain' for details.");
         }
         if (isRebalancing) {
             return plain(Reason.BEING_ASSIGNED, "The group is rebalancing.");

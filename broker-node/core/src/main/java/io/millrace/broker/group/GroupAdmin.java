@@ -44,6 +44,7 @@ public record GroupAdmin(
         GroupPositions positions,
         GroupCoordinator coordinator,
         ClassicLink classic,
+        ShareGroups shares,
         LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupAdmin.class);
 
@@ -97,6 +98,11 @@ public record GroupAdmin(
             boolean dryRun,
             long deadlineNanos) {
         HomeGroup known = groups.get(caller.qualify(name));
+        if (ShareGroups.isShare(classic.members(known, deadlineNanos))) {
+            throw Faults.invalid(
+                    known.resource(),
+                    "A share group has no committed offsets. Use kafka-share-groups.sh --reset-offsets, or rewind its queue.");
+        }
         PositionOrder.Kind kind = dryRun ? PositionOrder.Kind.PLAN_RESET : PositionOrder.Kind.RESET;
         Map<Integer, List<PositionOrder>> orders = new TreeMap<>();
         ClusterImage image = partitions.image();
@@ -230,7 +236,7 @@ public record GroupAdmin(
         finishDeletion(known, deadlineNanos);
     }
 
-    /** Deletes a classic group if it has neither members nor positions, and returns whether it did. */
+    /** Deletes a classic group if it has no members, positions, queues or settings, and returns whether it did. */
     boolean deleteIfUnused(HomeGroup seen, long deadlineNanos) {
         // The first check keeps groups that are in use from being suspended.
         return isUnused(seen, deadlineNanos)
@@ -248,6 +254,8 @@ public record GroupAdmin(
         ClassicLink.Members members = classic.members(known, deadlineNanos);
         return members != null
                 && members.isIdle()
+                && known.home().groups().settings(known.id()).isEmpty()
+                && !(ShareGroups.isShare(members) && shares.hasQueues(known.name()))
                 && groups.dataShards().stream()
                         .allMatch(shard ->
                                 positions.all(shard, known.id(), deadlineNanos).isEmpty())
@@ -259,6 +267,9 @@ public record GroupAdmin(
         UUID id = known.id();
         String resource = known.resource();
         var unusedEnd = Waiting.await(coordinator.delete(id), resource, deadlineNanos, nanos);
+        if (ShareGroups.isShare(classic.members(known, deadlineNanos))) {
+            shares.deleteQueues(known.name(), deadlineNanos);
+        }
         for (int shard : groups.dataShards()) {
             if (shard != known.home().id()) {
                 var unused = commands.execute(shard, new ShardCommand.DropGroup(id), resource, deadlineNanos);

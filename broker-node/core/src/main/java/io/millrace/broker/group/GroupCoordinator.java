@@ -151,6 +151,11 @@ public final class GroupCoordinator {
         memory.admit(line, joining.facts().heapBytes(), GroupName.resource(name));
         Group group = group(home, name, deadlineNanos);
         ClassicLink.Members others = classic.members(new HomeGroups.HomeGroup(home, group), deadlineNanos);
+        if (ShareGroups.isShare(others)) {
+            throw Faults.invalid(
+                    GroupName.resource(name),
+                    "The group is a Kafka share group. Delete it, or use another group name.");
+        }
         if (others != null && others.group().getMembersCount() > 0) {
             throw Faults.failed(
                     ErrorCode.GROUP_HAS_MEMBERS,

@@ -6,6 +6,7 @@ import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.share.ShareQueues;
 import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -26,6 +27,8 @@ public record GroupCore(
         GroupInspector look,
         GroupAdmin admin,
         ClassicGroups classic,
+        ShareGroups shares,
+        GroupSettings settings,
         GroupExpiry expiry) {
 
     /** The default session timeout of members; also the timeout of owners that are known from another coordinator. */
@@ -41,6 +44,7 @@ public record GroupCore(
             Groups groups,
             Fetches fetches,
             ShardCommands commands,
+            ShareQueues queues,
             CoordinatorThread thread,
             LocalShards shards,
             Executor blocking,
@@ -56,9 +60,13 @@ public record GroupCore(
                 partitions, commands, positions, link, memory, thread, shards, SESSION_TIMEOUT.toNanos(), random);
         coordinator.start();
         HomeGroups home = new HomeGroups(partitions);
+        ShareGroups shares = new ShareGroups(home, link, queues, nanos);
+        GroupSettings settings = new GroupSettings(partitions, commands, shares, random);
+        settings.register();
         GroupInspector look = new GroupInspector(
-                partitions, home, commands, positions, coordinator, link, new Semaphore(1, true), time, nanos);
-        GroupAdmin admin = new GroupAdmin(partitions, home, look, commands, positions, coordinator, link, nanos);
+                partitions, home, commands, positions, coordinator, link, shares, new Semaphore(1, true), time, nanos);
+        GroupAdmin admin =
+                new GroupAdmin(partitions, home, look, commands, positions, coordinator, link, shares, nanos);
         GroupExpiry expiry = new GroupExpiry(home, admin, time, nanos);
         commands.groupLimit().reclaimBy(expiry::reclaim);
         return new GroupCore(
@@ -66,7 +74,10 @@ public record GroupCore(
                 coordinator,
                 look,
                 admin,
-                new ClassicGroups(partitions, home, commands, positions, coordinator, link, memory, random, nanos),
+                new ClassicGroups(
+                        partitions, home, commands, positions, coordinator, link, shares, memory, random, nanos),
+                shares,
+                settings,
                 expiry);
     }
 }

@@ -52,6 +52,7 @@ public record GroupInspector(
         GroupPositions positions,
         GroupCoordinator coordinator,
         ClassicLink classic,
+        ShareGroups shares,
         Semaphore listings,
         InstantSource wallClock,
         LongSupplier nanos) {
@@ -149,6 +150,9 @@ public record GroupInspector(
         caller.require(Operation.DESCRIBE, Resource.group(name));
         HomeGroup known = groups.get(caller.qualify(name));
         Description group = members(known, deadlineNanos);
+        if (group.summary().isShare()) {
+            return new Description(group.summary(), group.view(), shares.offsets(caller, name, deadlineNanos));
+        }
         List<GroupPartition> visible = partitions(known, group.view(), deadlineNanos).stream()
                 .filter(one -> caller.may(Operation.DESCRIBE, Resource.topic(one.topic())))
                 .toList();
@@ -157,7 +161,7 @@ public record GroupInspector(
 
     /** Returns an explainer of why partitions of the group deliver nothing. */
     public Explainer explainer(Description group) {
-        return new Explainer(group.view(), wallClock.millis());
+        return new Explainer(group.view(), group.summary().isShare(), wallClock.millis());
     }
 
     private List<GroupPartition> partitions(HomeGroup known, @Nullable GroupView view, long deadlineNanos) {

@@ -8,7 +8,7 @@ import java.util.UUID;
  * @param isClassic whether Kafka's clients use the group, or were the last to use it
  * @param protocolType for Kafka's clients: {@code consumer} or {@code connect}, for example; empty: the group is classic
  *     and never had members
- * @param usesConsumerProtocol whether Kafka's clients use the group with {@code group.protocol=consumer}
+ * @param usesConsumerProtocol whether Kafka's clients use the group with {@code group.protocol=consumer}, or as a share group
  */
 public record GroupSummary(
         String name,
@@ -20,6 +20,19 @@ public record GroupSummary(
         boolean isClassic,
         String protocolType,
         boolean usesConsumerProtocol) {
+
+    public boolean isShare() {
+        return usesConsumerProtocol && protocolType.equals(ShareGroups.PROTOCOL);
+    }
+
+    /** Returns {@code millrace}, {@code classic}, {@code consumer} or {@code share}. */
+    public String protocol() {
+        if (usesConsumerProtocol) {
+            return protocolType;
+        }
+        return isClassic ? "classic" : "millrace";
+    }
+
     public enum State {
         /** The group has no members. */
         EMPTY,

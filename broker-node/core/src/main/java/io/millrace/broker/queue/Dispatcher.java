@@ -123,13 +123,13 @@ final class Dispatcher {
     // ---- assignments
 
     /** Assigns as many records as workers have credit and memory for. They count as leased from now on. */
-    Round assign(long now) {
+    Round assign(int partition, long now) {
         int ready = backlog.ready(now);
-        int wanted = ready == 0 ? 0 : Math.min(MOST, workers.wanted());
+        int wanted = ready == 0 ? 0 : Math.min(MOST, workers.wanted(partition));
         if (wanted == 0) {
             return new Round(List.of(), false);
         }
-        Turns turns = new Turns(Math.min(wanted, ready), now);
+        Turns turns = new Turns(workers.inTurn(partition), Math.min(wanted, ready), now);
         List<Assignment> assigned = new ArrayList<>();
         for (int rows = 0; assigned.size() < wanted && rows < MAX_ROWS; ) {
             Job job = backlog.take(now);
@@ -152,14 +152,15 @@ final class Dispatcher {
      * which they can ack as one range.
      */
     private final class Turns {
-        private final PriorityQueue<Worker> line = workers.inTurn();
+        private final PriorityQueue<Worker> line;
         private final List<Worker> skipped = new ArrayList<>();
         private final int share;
         private final long now;
         private @Nullable Worker current;
         private int left;
 
-        Turns(int records, long now) {
+        Turns(PriorityQueue<Worker> line, int records, long now) {
+            this.line = line;
             this.share = (records + line.size() - 1) / line.size();
             this.now = now;
         }

@@ -523,6 +523,15 @@ final class LiveQueue {
         }
     }
 
+    /** Replaces the feed of a partition. The next one sees the writes that the current task has started. */
+    void reload(int partition) {
+        PartitionFeed feed = feeds.get(partition);
+        if (feed != null) {
+            feed.close();
+            lost(feed);
+        }
+    }
+
     /** Replaces a feed that closed itself because its state may be wrong. */
     void lost(PartitionFeed feed) {
         remove(feed);

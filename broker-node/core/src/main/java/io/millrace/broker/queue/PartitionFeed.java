@@ -386,7 +386,7 @@ public final class PartitionFeed {
     }
 
     private void dispatch(long now) {
-        Dispatcher.Round round = dispatcher.assign(now);
+        Dispatcher.Round round = dispatcher.assign(place.id().number(), now);
         if (round.needsSizes()) {
             bodies.measureNext(Math.max(1, Math.min(Dispatcher.MAX_ROWS, queue.wanted())), now);
         }
@@ -490,7 +490,7 @@ public final class PartitionFeed {
         boolean couldServe = isLive
                 && !log.isClosed()
                 && !queue.settings().paused()
-                && queue.wanted() > 0
+                && queue.workers().wanted(place.id().number()) > 0
                 && queue.deliverable() == queue.wanted() // waiting for memory is no fault of the queue
                 && backlog.isHeadKnown()
                 && backlog.ready(thread.nanos()) > 0;

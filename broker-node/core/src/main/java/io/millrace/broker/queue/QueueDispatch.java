@@ -33,6 +33,8 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.queue.QueueChange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -158,7 +160,11 @@ public final class QueueDispatch {
     public Session join(Caller caller, String queue, UUID id, WorkerOptions options, WorkerListener line) {
         caller.require(Operation.READ, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
-        QueueEntry entry = entry(topic, queue);
+        return join(topic, entry(topic, queue), id, options, line);
+    }
+
+    /** Adds a worker whose rights were checked to a LIVE queue. */
+    public Session join(Topic topic, QueueEntry entry, UUID id, WorkerOptions options, WorkerListener line) {
         WorkerSession session = new WorkerSession(thread, options, line);
         thread.run(() -> {
             session.begin(live.computeIfAbsent(entry.id(), any -> begin(topic, entry)), id);
@@ -249,6 +255,19 @@ public final class QueueDispatch {
         }
         boolean keepsLeased = StrictQueues.areOn(place.topic()) && StrictQueues.keepLeasedInPurge(partitions.image());
         return CompletableFuture.supplyAsync(() -> new RowCounts(place, entry.id()).all(keepsLeased), loader.readers());
+    }
+
+    /** Discards the progress of a queue on a partition that this broker leads, and starts again at an offset. */
+    public CompletableFuture<?> reset(Place place, UUID queue, long offset, long deadlineNanos) {
+        return thread.call(() -> {
+            LiveQueue known = live.get(queue);
+            if (known != null) {
+                known.reload(place.id().number());
+            }
+            return place.shard()
+                    .execute(new ShardCommand.OnQueue(place.id(), queue, new QueueChange.Reset(offset)), deadlineNanos)
+                    .thenApply(outcome -> outcome.orThrow(place.resource()));
+        });
     }
 
     private QueueStats workerStats(UUID queue) {

@@ -51,6 +51,7 @@ final class OneShard implements AutoCloseable {
     private final ShardLog log;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
 
+    @SuppressWarnings("NullAway") // formats 1 have no share groups
     OneShard(Path directory) {
         MemoryPartitionIndex index = new MemoryPartitionIndex();
         log = ShardLogs.open(
@@ -75,6 +76,7 @@ final class OneShard implements AutoCloseable {
                 known,
                 new Fetches(partitions, known, System::nanoTime, thread, thread, Fetches.ReadListener.NONE),
                 commands,
+                null,
                 new CoordinatorThread(thread, time, System::nanoTime),
                 new LocalShards(() -> List.of(led)),
                 Runnable::run,

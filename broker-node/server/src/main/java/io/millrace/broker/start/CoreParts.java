@@ -44,6 +44,7 @@ import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.share.ShareQueues;
 import io.millrace.broker.transaction.ShardCalls;
 import io.millrace.broker.transaction.TransactionCoordinator;
 import io.millrace.broker.transaction.TransactionStats;
@@ -147,11 +148,14 @@ public record CoreParts(
         QueueAdmin queues = new QueueAdmin(shared, partitions, toShards, environment.random(), nanos);
         Groups groups = new Groups(partitions, toShards, environment.random());
         Fetches fetches = new Fetches(partitions, groups, nanos, readers, timers, BrokerMetrics.reads(metrics));
+        ShareQueues shareQueues = new ShareQueues(queues, dispatch);
+        shareQueues.register();
         GroupCore grouped = GroupCore.of(
                 partitions,
                 groups,
                 fetches,
                 toShards,
+                shareQueues,
                 new CoordinatorThread(groupThread, environment.time(), nanos),
                 localShards,
                 groupCalls,

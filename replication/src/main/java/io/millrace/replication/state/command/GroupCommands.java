@@ -23,6 +23,7 @@ import io.millrace.replication.state.ShardCommand.NameInstance;
 import io.millrace.replication.state.ShardCommand.NewOwner;
 import io.millrace.replication.state.ShardCommand.OwnersSet;
 import io.millrace.replication.state.ShardCommand.PausePartitions;
+import io.millrace.replication.state.ShardCommand.PutGroupSettings;
 import io.millrace.replication.state.ShardCommand.PutMembers;
 import io.millrace.replication.state.ShardCommand.RetireGroup;
 import io.millrace.replication.state.ShardCommand.SetOwners;
@@ -31,6 +32,7 @@ import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.reassignment.Fences;
 import io.millrace.replication.state.row.GroupRow;
+import io.millrace.replication.state.row.GroupSettingsRow;
 import io.millrace.replication.state.row.InstanceRow;
 import io.millrace.replication.state.row.MembersRow;
 import io.millrace.replication.state.row.OwnershipRow;
@@ -40,7 +42,9 @@ import io.millrace.replication.state.row.SubscriptionRow;
 import io.millrace.storage.Rows;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -128,7 +132,13 @@ final class GroupCommands {
                             .setCount(c.count())
                             .setLength(c.length()),
                     in -> decode(in.build()),
-                    GroupCommands::putMembers));
+                    GroupCommands::putMembers),
+            CommandType.of(
+                    PutGroupSettings.class,
+                    wire -> wire.getPutGroupSettingsBuilder(),
+                    GroupCommands::encodeSettings,
+                    GroupCommands::decodeSettings,
+                    (c, context) -> putSettings(c, context.rows())));
 
     private GroupCommands() {}
 
@@ -272,6 +282,7 @@ final class GroupCommands {
             InstanceRow.all(rows, command.group())
                     .forEach(one -> InstanceRow.delete(rows, command.group(), one.name()));
             MembersRow.delete(rows, command.group());
+            GroupSettingsRow.delete(rows, command.group());
             GroupRow.delete(rows, group);
         }
         return new GroupDropped(group != null, PositionRow.deleteAllOf(rows, command.group()));
@@ -320,6 +331,27 @@ final class GroupCommands {
         members.get(bytes);
         MembersRow.put(rows, command.group(), new MembersRow.Stored(command.generation(), command.count(), bytes));
         return new GroupChanged();
+    }
+
+    private static CommandResult putSettings(PutGroupSettings command, Rows rows) {
+        Refused refusal = refusal(rows, command.group());
+        if (refusal != null) {
+            return refusal;
+        }
+        GroupSettingsRow.change(rows, command.group(), command.changes());
+        return new GroupChanged();
+    }
+
+    private static void encodeSettings(PutGroupSettings command, io.millrace.internal.v1.PutGroupSettings.Builder out) {
+        out.setGroupId(bytes(command.group()));
+        command.changes()
+                .forEach((name, value) -> out.addChangesBuilder().setName(name).setValue(value));
+    }
+
+    private static PutGroupSettings decodeSettings(io.millrace.internal.v1.PutGroupSettings.Builder in) {
+        Map<String, String> changes = new HashMap<>();
+        in.getChangesList().forEach(one -> changes.put(one.getName(), one.getValue()));
+        return new PutGroupSettings(uuid(in.getGroupId()), changes);
     }
 
     private static void encodeSubscribe(Subscribe command, io.millrace.internal.v1.Subscribe.Builder out) {

@@ -23,6 +23,12 @@ public sealed interface QueueChange {
     record Detach() implements QueueChange {}
 
     /**
+     * Discards all state of the queue on the partition, and starts again at the nearest offset of the log. The leader
+     * must not be delivering. Answers {@link QueueResult.Attached}. Needs formats 3.
+     */
+    record Reset(long to) implements QueueChange {}
+
+    /**
      * Leases records. It is committed before any of them is delivered. Answers {@link QueueResult.Leased}.
      *
      * @param horizon from now on, a worker may hold a lease on any record below it

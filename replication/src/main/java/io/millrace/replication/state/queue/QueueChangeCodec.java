@@ -43,6 +43,8 @@ public final class QueueChangeCodec {
             out.setAttach(AttachQueue.newBuilder().setAtStart(attach.atStart()));
         } else if (change instanceof QueueChange.Detach) {
             out.setDetach(DetachQueue.getDefaultInstance());
+        } else if (change instanceof QueueChange.Reset reset) {
+            out.setResetTo(reset.to());
         } else if (change instanceof QueueChange.Lease lease) {
             LeaseRecords.Builder records =
                     LeaseRecords.newBuilder().setHorizon(lease.horizon()).addAllAgain(lease.again());
@@ -188,6 +190,7 @@ public final class QueueChangeCodec {
         return switch (in.getChangeCase()) {
             case ATTACH -> new QueueChange.Attach(in.getAttach().getAtStart());
             case DETACH -> new QueueChange.Detach();
+            case RESET_TO -> new QueueChange.Reset(in.getResetTo());
             case LEASE ->
                 new QueueChange.Lease(
                         in.getLease().getHorizon(),

@@ -40,6 +40,11 @@ public final class QueueCommands {
         if (known == null) {
             return new QueueResult.Unknown();
         }
+        if (change instanceof QueueChange.Reset reset) {
+            rows.deleteRange(Family.QUEUE, keys.first(), keys.last());
+            QueueRows.put(rows, keys, QueueMark.at(Math.max(logStart, Math.min(reset.to(), logEnd))));
+            return new QueueResult.Attached(false);
+        }
         OpenQueue open = new OpenQueue(rows, keys, known, logEnd, timeMicros);
         QueueResult result = apply(change, logStart, open);
         open.close();

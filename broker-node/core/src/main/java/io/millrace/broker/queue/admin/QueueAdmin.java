@@ -94,9 +94,14 @@ public record QueueAdmin(
         checkNew(caller, name, topicName, settings);
         Topic topic = partitions.topic(caller, topicName);
         QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings);
+        add(topic, queue, deadlineNanos);
+        return get(Caller.BROKER.in(caller.namespace()), name);
+    }
+
+    /** Creates a queue from an entry in state CREATING, or continues its creation. Checks no rights. */
+    public void add(Topic topic, QueueEntry queue, long deadlineNanos) {
         metadata.topics().putQueue(topic.id(), queue);
         finishCreation(topic, queue, deadlineNanos);
-        return get(Caller.BROKER.in(caller.namespace()), name);
     }
 
     /** Checks the name and the settings for a new queue. */
@@ -110,7 +115,7 @@ public record QueueAdmin(
         checkDeadLetters(caller, topicName, name, settings);
     }
 
-    UUID newId() {
+    public UUID newId() {
         return new UUID(random.nextLong(), random.nextLong());
     }
 
@@ -245,7 +250,8 @@ public record QueueAdmin(
                 .run(() -> delete(get(caller, name), force, deadlineNanos));
     }
 
-    private void delete(Named known, boolean force, long deadlineNanos) {
+    /** Deletes a queue, or continues its deletion. Checks no rights. */
+    public void delete(Named known, boolean force, long deadlineNanos) {
         if (!force) {
             requireNoDead(known);
         }
@@ -313,7 +319,7 @@ public record QueueAdmin(
                 .toList();
     }
 
-    Standing standing(Named known, int number) {
+    public Standing standing(Named known, int number) {
         int shardId = Partitions.shardOf(known.topic(), number);
         int leader = partitions.leader(shardId).broker();
         try {

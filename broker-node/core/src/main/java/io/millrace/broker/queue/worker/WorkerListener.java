@@ -10,6 +10,11 @@ public interface WorkerListener {
         return DeliveryWindow.UNLIMITED;
     }
 
+    /** Whether the worker takes messages of a partition. A change applies to the credit that follows it. */
+    default boolean takes(int partition) {
+        return true;
+    }
+
     /** The leader has admitted the stream. Precedes all deliveries. */
     default void joined() {}
 

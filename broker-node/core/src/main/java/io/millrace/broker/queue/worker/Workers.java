@@ -64,11 +64,11 @@ public final class Workers {
                                 && !other.session().equals(session));
     }
 
-    /** Returns the workers that have credit, in the order of their turns. */
-    public PriorityQueue<Worker> inTurn() {
+    /** Returns the workers that have credit for a partition, in the order of their turns. */
+    public PriorityQueue<Worker> inTurn(int partition) {
         PriorityQueue<Worker> line = new PriorityQueue<>(IN_TURN);
         for (Worker worker : all) {
-            if (worker.wanted() > 0) {
+            if (worker.wanted() > 0 && worker.line().takes(partition)) {
                 line.add(worker);
             }
         }
@@ -85,6 +85,15 @@ public final class Workers {
         long wanted = 0;
         for (Worker worker : all) {
             wanted += worker.wanted();
+        }
+        return (int) Math.min(Integer.MAX_VALUE, wanted);
+    }
+
+    /** Returns how many messages of a partition the workers have credit for. */
+    public int wanted(int partition) {
+        long wanted = 0;
+        for (Worker worker : all) {
+            wanted += worker.line().takes(partition) ? worker.wanted() : 0;
         }
         return (int) Math.min(Integer.MAX_VALUE, wanted);
     }

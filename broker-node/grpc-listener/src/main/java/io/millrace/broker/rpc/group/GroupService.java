@@ -184,6 +184,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                 .setOwnedPartitions(group.ownedPartitions())
                 .setPausedPartitions(group.pausedPartitions())
                 .setKafka(group.isClassic())
+                .setProtocol(group.protocol())
                 .build();
     }
 

@@ -24,7 +24,8 @@ export function groups(_, signal) {
       table('Groups', ['Group', 'State', '>~Members', '>Lag', '>Time lag', '~Lag, last 20 minutes'],
         shown.map((one) => [
           link(['group', one.name], one.name),
-          (one.state === 'EMPTY' ? 'no members' : words(one.state)) + (one.pausedPartitions ? `, ${one.pausedPartitions} paused` : ''),
+          (one.state === 'EMPTY' ? 'no members' : words(one.state)) + (one.pausedPartitions ? `, ${one.pausedPartitions} paused` : '')
+            + (one.protocol === 'share' ? ' (share)' : ''),
           one.members,
           count(past.last(LAG, one.name)),
           duration(past.last('group.lag.seconds', one.name)),
@@ -63,12 +64,14 @@ export function group([name], signal) {
   const now = live(3, signal, async () => {
     const found = await call('group.DescribeGroup', { group: name, maxPartitions: PAGE, explain: true }, { signal });
     offer(found.group.kafka ? null : found.group.pausedPartitions > 0);
+    const isShare = found.group.protocol === 'share';
     const members = new Map(found.members.map((one) => [one.id, one.instance || one.clientId || one.host || one.id.slice(0, 8)]));
     return h('div', {},
       figures(
         ['State', found.group.state === 'EMPTY' ? 'no members' : words(found.group.state)],
-        ['Lag', `${plural(found.lagRecords, 'record')}, ${bytes(found.lagBytes)}`],
-        ['Time lag', duration(Number(found.lagMillis) / 1000)],
+        ['Lag', plural(found.lagRecords, 'record') + (isShare ? '' : `, ${bytes(found.lagBytes)}`)],
+        ['Time lag', isShare ? '–' : duration(Number(found.lagMillis) / 1000)],
+        ['Protocol', found.group.protocol || '–'],
         ['Members', count(found.members.length)]),
       h('h2', {}, 'Delivery status'),
       h('ul', { class: 'reasons' }, reasons(found.partitions.map((one) => one.reason).filter(Boolean)).map((one) => h('li', { class: BAD.has(one.reason) ? 'bad' : null },
@@ -77,8 +80,8 @@ export function group([name], signal) {
       table('Partitions', ['Partition', '>Lag', '>Time lag', '>~Committed offset', '>~End offset', '~Member', '~Last commit'],
         found.partitions.map((one) => (one.error
           ? [`${one.topic}/${one.partition}`, h('span', { class: 'bad', title: one.error.message }, words(one.error.code))]
-          : [`${one.topic}/${one.partition}`, count(one.lagRecords), duration(Number(one.lagMillis) / 1000), isCommitted(one) ? count(one.position) : '–',
-            count(one.logEnd), (members.get(one.owner) ?? '–') + (one.paused ? ' (paused)' : ''), isCommitted(one) ? micros(one.changedAtMicros) : 'no commit yet']))),
+          : [`${one.topic}/${one.partition}`, count(one.lagRecords), isShare ? '–' : duration(Number(one.lagMillis) / 1000), isShare || isCommitted(one) ? count(one.position) : '–',
+            count(one.logEnd), (members.get(one.owner) ?? '–') + (one.paused ? ' (paused)' : ''), isCommitted(one) ? micros(one.changedAtMicros) : isShare ? '–' : 'no commit yet']))),
       h('h2', {}, 'Members'),
       table('Members', ['Member', 'Host', '>Partitions', 'Last seen'],
         found.members.map((one) => [members.get(one.id), one.host || '–', one.partitions,

@@ -9,13 +9,19 @@ import java.util.UUID;
  *
  * @param name unique in the namespace of its topic
  * @param atStart it begins with the records that existed when it was created
+ * @param group the share group that owns the queue; empty: none
  */
-public record QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings) {
+public record QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings, String group) {
     /** Thousands of queues have the same settings, in memory once. */
     private static final Interner<Settings> SETTINGS = Interners.newWeakInterner();
 
     public QueueEntry {
         settings = SETTINGS.intern(settings);
+    }
+
+    /** Creates a queue that belongs to no share group. */
+    public QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings) {
+        this(id, name, state, atStart, settings, "");
     }
 
     /** CREATING → LIVE → DELETING → gone. */
@@ -73,6 +79,20 @@ public record QueueEntry(UUID id, String name, State state, boolean atStart, Set
                     deadLetterTopic);
         }
 
+        public Settings withLease(long millis, int failures) {
+            return new Settings(
+                    millis,
+                    failures,
+                    keyed,
+                    backoff,
+                    retryDelayMillis,
+                    maxRetryDelayMillis,
+                    paused,
+                    lookAhead,
+                    limits,
+                    deadLetterTopic);
+        }
+
         /** Returns the delay after this number of failures, which is at least one. */
         public long retryDelayMillis(int failures) {
             long delay = switch (backoff) {
@@ -86,11 +106,11 @@ public record QueueEntry(UUID id, String name, State state, boolean atStart, Set
     }
 
     public QueueEntry withState(State next) {
-        return new QueueEntry(id, name, next, atStart, settings);
+        return new QueueEntry(id, name, next, atStart, settings, group);
     }
 
     public QueueEntry withSettings(Settings next) {
-        return new QueueEntry(id, name, state, atStart, next);
+        return new QueueEntry(id, name, state, atStart, next, group);
     }
 
     /** Returns the name of the queue in faults. */

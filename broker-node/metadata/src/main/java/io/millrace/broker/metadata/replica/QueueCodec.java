@@ -23,6 +23,7 @@ final class QueueCodec {
                             case DELETING -> QueueState.QUEUE_DELETING;
                         })
                 .setAtStart(queue.atStart())
+                .setGroup(queue.group())
                 .setLeaseMillis(settings.leaseMillis())
                 .setMaxFailures(settings.maxFailures())
                 .setKeyed(settings.keyed())
@@ -71,6 +72,7 @@ final class QueueCodec {
                         row.getPaused(),
                         row.getLookAhead() == 0 ? QueueEntry.Settings.DEFAULT.lookAhead() : row.getLookAhead(),
                         new QueueLimits(row.getTtlMillis(), row.getMaxMessages(), row.getMaxBytes(), row.getDiscard()),
-                        row.getDeadLetterTopic()));
+                        row.getDeadLetterTopic()),
+                row.getGroup());
     }
 }

@@ -1,0 +1,196 @@
+package io.millrace.broker.group;
+
+import com.google.common.util.concurrent.Striped;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.group.HomeGroups.HomeGroup;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.name.GroupName;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.broker.share.ShareQueues;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.GroupMembers;
+import io.millrace.replication.state.Group;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.locks.Lock;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Manages the queues of the share groups whose home shards this broker leads. Thread safe; calls block for up to their
+ * deadline. Faults: those of {@link HomeGroups}, with UNKNOWN_GROUP also for a group of another kind.
+ */
+public final class ShareGroups {
+    /** The protocol type in the stored members of a share group. */
+    public static final String PROTOCOL = "share";
+
+    private final HomeGroups groups;
+    private final ClassicLink link;
+    private final ShareQueues queues;
+    private final LongSupplier nanos;
+
+    /** Keep a queue from being created after its group's deletion has looked for it. */
+    private final Striped<Lock> locks = Striped.lazyWeakLock(1 << 16);
+
+    ShareGroups(HomeGroups groups, ClassicLink link, ShareQueues queues, LongSupplier nanos) {
+        this.groups = groups;
+        this.link = link;
+        this.queues = queues;
+        this.nanos = nanos;
+    }
+
+    static boolean isShare(ClassicLink.@Nullable Members members) {
+        return members != null && isShare(members.group());
+    }
+
+    /** A classic member chooses its protocol type freely, so the type alone does not decide. */
+    public static boolean isShare(GroupMembers group) {
+        return group.hasConsumer() && group.getProtocolType().equals(PROTOCOL);
+    }
+
+    /** Returns the LIVE queue of a group on a topic, with the group's settings. The rights must have been checked. */
+    public Named prepare(QualifiedName name, String topic, long deadlineNanos) {
+        Lock lock = lock(name, deadlineNanos);
+        try {
+            HomeGroup known = groups.get(name);
+            if (known.group().state() != Group.State.LIVE) {
+                throw ShareQueues.notReady(known.resource());
+            }
+            Map<String, String> settings = known.home().groups().settings(known.id());
+            ShareQueues.Terms terms = new ShareQueues.Terms(
+                    GroupSetting.SHARE_AUTO_OFFSET_RESET.in(settings).equals("earliest"),
+                    GroupSetting.SHARE_RECORD_LOCK_DURATION_MS.numberIn(settings),
+                    GroupSetting.SHARE_DELIVERY_COUNT_LIMIT.numberIn(settings));
+            return queues.ensure(
+                    name.name(),
+                    groups.partitions().topic(Caller.BROKER.in(name.namespace()), topic),
+                    terms,
+                    deadlineNanos);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private Lock lock(QualifiedName name, long deadlineNanos) {
+        Lock lock = locks.get(name);
+        if (!Uninterruptibles.tryLockUninterruptibly(lock, Duration.ofNanos(deadlineNanos - nanos.getAsLong()))) {
+            throw ShareQueues.notReady(GroupName.resource(name));
+        }
+        return lock;
+    }
+
+    void applySettings(QualifiedName name, long deadlineNanos) {
+        live(name).forEach(queue -> prepare(name, queue.topic().name(), deadlineNanos));
+    }
+
+    private List<Named> live(QualifiedName name) {
+        return queues.of(name).stream()
+                .filter(one -> one.queue().state() == QueueEntry.State.LIVE)
+                .toList();
+    }
+
+    boolean hasQueues(QualifiedName name) {
+        return !queues.of(name).isEmpty();
+    }
+
+    /** Deletes the queues of a group that is being deleted. */
+    void deleteQueues(QualifiedName name, long deadlineNanos) {
+        Lock lock = lock(name, deadlineNanos);
+        try {
+            queues.of(name).forEach(queue -> queues.delete(queue, deadlineNanos));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns the lowest unsettled offsets on the topics that the caller may describe; none for other groups. */
+    public List<GroupPartition> offsets(Caller caller, String name, long deadlineNanos) {
+        caller.require(Operation.DESCRIBE, Resource.group(name));
+        return live(caller.qualify(name)).stream()
+                .filter(queue -> caller.may(
+                        Operation.DESCRIBE, Resource.topic(queue.topic().name())))
+                .flatMap(queue -> queues.offsets(queue, deadlineNanos).stream()
+                        .map(one -> new GroupPartition(
+                                queue.topic().name(),
+                                one,
+                                null,
+                                queue.queue().settings().paused())))
+                .sorted(Comparator.comparing(GroupPartition::topic)
+                        .thenComparingInt(one -> one.standing().partition().number()))
+                .toList();
+    }
+
+    /** Starts partitions of a group without members again at offsets, which are given by topic and partition. */
+    public void reset(Caller caller, String name, Map<String, Map<Integer, Long>> offsets, long deadlineNanos) {
+        Change change = caller.change(Operation.READ, Resource.group(name)).with("reset offsets");
+        offsets.keySet().forEach(topic -> caller.requireTopic(Operation.READ, topic));
+        QualifiedName group = caller.qualify(name);
+        change.run(() -> whileEmpty(group, deadlineNanos, () -> {
+            offsets.forEach((topic, some) -> reset(prepare(group, topic, deadlineNanos), some, deadlineNanos));
+            return true;
+        }));
+    }
+
+    private void reset(Named queue, Map<Integer, Long> offsets, long deadlineNanos) {
+        for (PositionStanding result : queues.reset(queue, offsets, deadlineNanos)) {
+            if (result.fault() != null) {
+                throw result.fault().asException();
+            }
+        }
+    }
+
+    /** Deletes the queues of a group without members on some topics. Returns the ids of those that had one, by name. */
+    public Map<String, UUID> deleteOffsets(Caller caller, String name, Set<String> topics, long deadlineNanos) {
+        Change change = caller.change(Operation.DELETE, Resource.group(name)).with("delete offsets");
+        topics.forEach(topic -> caller.requireTopic(Operation.READ, topic));
+        QualifiedName group = caller.qualify(name);
+        return change.get(() -> whileEmpty(group, deadlineNanos, () -> {
+            Map<String, UUID> deleted = new HashMap<>();
+            for (Named queue : queues.of(group)) {
+                if (topics.contains(queue.topic().name())) {
+                    queues.delete(queue, deadlineNanos);
+                    deleted.put(queue.topic().name(), queue.topic().id());
+                }
+            }
+            return deleted;
+        }));
+    }
+
+    private <T> T whileEmpty(QualifiedName name, long deadlineNanos, Supplier<T> change) {
+        return link.suspended(name, deadlineNanos, () -> {
+            ClassicLink.Members members = link.members(groups.get(name), deadlineNanos);
+            if (members == null || !isShare(members)) {
+                throw otherKind(name);
+            }
+            if (members.group().getMembersCount() > 0) {
+                throw Faults.failed(
+                        ErrorCode.GROUP_HAS_MEMBERS,
+                        GroupName.resource(name),
+                        "The share group has members. Stop them before you change its offsets.");
+            }
+            return change.get();
+        });
+    }
+
+    /** Returns the fault for a group that is no share group, and cannot become one. */
+    public static FaultException otherKind(QualifiedName name) {
+        return Faults.failed(
+                ErrorCode.UNKNOWN_GROUP,
+                GroupName.resource(name),
+                "The group is not a share group. Delete it, or use another group name.");
+    }
+}
