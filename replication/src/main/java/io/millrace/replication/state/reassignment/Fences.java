@@ -22,6 +22,7 @@ import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.ShardCommand.OrderErasure;
 import io.millrace.replication.state.ShardCommand.PausePartitions;
 import io.millrace.replication.state.ShardCommand.ProducerKey;
+import io.millrace.replication.state.ShardCommand.PutGroupSettings;
 import io.millrace.replication.state.ShardCommand.PutMembers;
 import io.millrace.replication.state.ShardCommand.ReadBarrier;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
@@ -92,6 +93,7 @@ public final class Fences {
             rule(SetOwners.class, (c, fences) -> fences.group(c.group())),
             rule(NameInstance.class, (c, fences) -> fences.group(c.group())),
             rule(PausePartitions.class, (c, fences) -> fences.group(c.group())),
+            rule(PutGroupSettings.class, (c, fences) -> fences.group(c.group())),
             rule(PutMembers.class, (c, fences) -> fences.group(c.group())),
             rule(InitTransactions.class, (c, fences) -> fences.slot(c.id())),
             rule(AddParticipants.class, (c, fences) -> fences.slot(c.id())),
