@@ -31,7 +31,7 @@ data-directory: /var/lib/millrace
 # directory.
 #cluster.id:
 
-# ID of this broker. An ID cannot be reused within a cluster.
+# ID of this broker, unique within its cluster.
 #cluster.broker-id: 1
 
 # Rack or availability zone of this broker.

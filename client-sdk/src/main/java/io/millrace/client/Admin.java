@@ -26,6 +26,7 @@ import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.ReadHistoryRequest;
 import io.millrace.v1.ReadHistoryResponse;
 import io.millrace.v1.RecordPlace;
+import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.TrimTopicRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -281,7 +282,7 @@ public final class Admin {
     }
 
     /**
-     * Assigns a broker its share of replicas and leaders, and cancels any drain of it. Returns once the moves are
+     * Assigns a broker its share of replicas and leaders, and reverts its drain or removal. Returns once the moves are
      * planned; {@link #describeCluster} shows their progress. Idempotent, like the other broker changes.
      *
      * @return the planned moves
@@ -299,13 +300,26 @@ public final class Admin {
         return change(BrokerChange.DRAIN, broker, 0);
     }
 
+    /**
+     * Gives every shard three or five replicas. Returns the planned moves.
+     *
+     * @throws InvalidRequestException if too few brokers are active
+     */
+    public List<ClusterDescription.Move> setReplication(int replication) {
+        SetReplicationRequest request =
+                SetReplicationRequest.newBuilder().setReplication(replication).build();
+        return brokers.call(Unary.SET_REPLICATION, request).getMovesList().stream()
+                .map(Wire::move)
+                .toList();
+    }
+
     /** Drains a running or failed broker by moving all its replicas to {@code successor}. */
     public List<ClusterDescription.Move> replaceBroker(int broker, int successor) {
         return change(BrokerChange.REPLACE, broker, successor);
     }
 
     /**
-     * Permanently removes a broker from the cluster.
+     * Removes a broker from the cluster. It is rejected until {@link #addBroker} readmits it.
      *
      * @throws InvalidRequestException if it still hosts replicas
      */

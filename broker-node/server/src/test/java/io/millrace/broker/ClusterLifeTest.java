@@ -282,14 +282,10 @@ final class ClusterLifeTest {
                                     .toArray(String[]::new)))))
                     .isEqualTo(ErrorCode.WRONG_CLUSTER);
         }
-        // A member's directory does not start alone, nor one that stands alone as a member.
+        // A member's directory does not start alone.
         assertThat(refusal(CompletableFuture.supplyAsync(
                         () -> TestBroker.start(directory.resolve("broker-1"), "cluster.broker-id=1"))))
                 .isEqualTo(ErrorCode.INVALID_CONFIG);
-        TestBroker.start(directory.resolve("alone")).close();
-        assertThat(refusal(CompletableFuture.supplyAsync(
-                        () -> TestBroker.start(directory.resolve("alone"), "cluster.seeds=127.0.0.1:1"))))
-                .isEqualTo(ErrorCode.WRONG_CLUSTER);
     }
 
     @Test

@@ -38,7 +38,7 @@ final class PlacementTest {
     @TempDir
     Path directory;
 
-    private static List<ShardMove> change(TestCluster cluster, int at, BrokerChange change, int broker, int successor) {
+    static List<ShardMove> change(TestCluster cluster, int at, BrokerChange change, int broker, int successor) {
         return cluster.broker(at)
                 .admin()
                 .changeBroker(ChangeBrokerRequest.newBuilder()
@@ -56,7 +56,7 @@ final class PlacementTest {
     }
 
     /** Once each shard has a leader that knows its members. */
-    private static void remove(TestCluster cluster, int at, int broker) {
+    static void remove(TestCluster cluster, int at, int broker) {
         Awaitility.await("broker " + broker + " is removed")
                 .ignoreExceptionsMatching(PlacementTest::isTransient)
                 .until(() -> change(cluster, at, BrokerChange.REMOVE, broker, 0).isEmpty());

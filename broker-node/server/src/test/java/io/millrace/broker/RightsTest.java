@@ -89,6 +89,7 @@ final class RightsTest {
         all.put("TrimTopic", "{name: 'NAME', partitions: [{partition: 0, log_start: 1}]}");
         all.put("VerifyReplicas", "{topic: 'NAME'}");
         all.put("EraseRecords", "{topic: 'NAME', key: 'AA=='}");
+        all.put("SetReplication", "{replication: 3}");
         all.put("ChangeBroker", "{change: 'DRAIN', broker: 1}");
         all.put("FinalizeFormats", "{}");
         all.put("Fetch", "{parts: [{topic: 'NAME'}]}");

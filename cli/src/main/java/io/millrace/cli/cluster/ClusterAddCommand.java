@@ -8,11 +8,11 @@ import picocli.CommandLine.Parameters;
 /** {@code cluster add}. */
 @Command(
         name = "add",
-        header = "Rebalance replicas and leaders onto a new broker.",
+        header = "Rebalance onto a new broker now, or readmit a removed one.",
         description = {
-            "First start the broker with the same cluster.seeds as the others. It joins automatically and"
-                    + " accepts clients. This command then moves replicas to it, a few shards at a time, until"
-                    + " the brokers are balanced. It also cancels a drain of the broker."
+            "First start the broker with the same cluster.seeds as the others. It joins automatically, and"
+                    + " gets its share of the load after a few minutes, or at once with this command. The command also"
+                    + " cancels a drain. For a removed broker, run it before you start the broker."
         },
         footer = {"", "Examples:", "  millrace cluster add 4", "  millrace cluster add 4 --wait"})
 final class ClusterAddCommand extends ClusterChange {

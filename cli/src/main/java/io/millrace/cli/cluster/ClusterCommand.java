@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
             ClusterDrainCommand.class,
             ClusterReplaceCommand.class,
             ClusterRemoveCommand.class,
+            ClusterReplicationCommand.class,
             ClusterFinalizeCommand.class,
             ClusterSecureCommand.class,
             ClusterLocalCommand.class
@@ -27,7 +28,7 @@ import picocli.CommandLine.Command;
         })
 public final class ClusterCommand extends CommandGroup {
     public ClusterCommand() {
-        super("missing subcommand: expected status, history, add, drain, replace, remove, finalize,"
+        super("missing subcommand: expected status, history, add, drain, replace, remove, replication, finalize,"
                 + " secure or local");
     }
 }

@@ -9,8 +9,9 @@ import picocli.CommandLine.Parameters;
 /** {@code cluster remove}. */
 @Command(
         name = "remove",
-        header = "Permanently remove a broker from the cluster.",
-        description = "Fails if the broker still has replicas; drain it first. The broker ID cannot be reused.",
+        header = "Remove a broker from the cluster.",
+        description = "Fails if the broker still has replicas; drain it first. The broker is then rejected until"
+                + " `cluster add` readmits it.",
         footer = {"", "Examples:", "  millrace cluster remove 2"})
 final class ClusterRemoveCommand extends ClientCommand {
     @Parameters(paramLabel = "BROKER", description = "Broker ID.")

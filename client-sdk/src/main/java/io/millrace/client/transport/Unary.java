@@ -85,6 +85,8 @@ import io.millrace.v1.ResumeGroupRequest;
 import io.millrace.v1.ResumeGroupResponse;
 import io.millrace.v1.RewindQueueRequest;
 import io.millrace.v1.RewindQueueResponse;
+import io.millrace.v1.SetReplicationRequest;
+import io.millrace.v1.SetReplicationResponse;
 import io.millrace.v1.TrimTopicRequest;
 import io.millrace.v1.TrimTopicResponse;
 import io.millrace.v1.UnparkKeyRequest;
@@ -117,6 +119,8 @@ public record Unary<Q, R>(MethodDescriptor<Q, R> method, Effect whenUnknown) {
             repeatable(AdminServiceGrpc.getReadHistoryMethod());
     public static final Unary<ChangeBrokerRequest, ChangeBrokerResponse> CHANGE_BROKER =
             repeatable(AdminServiceGrpc.getChangeBrokerMethod());
+    public static final Unary<SetReplicationRequest, SetReplicationResponse> SET_REPLICATION =
+            repeatable(AdminServiceGrpc.getSetReplicationMethod());
     public static final Unary<FinalizeFormatsRequest, FinalizeFormatsResponse> FINALIZE_FORMATS =
             repeatable(AdminServiceGrpc.getFinalizeFormatsMethod());
     public static final Unary<OpenProducerRequest, OpenProducerResponse> OPEN_PRODUCER =

@@ -80,9 +80,10 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
         }
     }
 
-    /** Refuses these brokers for good, and closes their connections. */
+    /** Refuses exactly these brokers from now on, and closes their connections. */
     void refuse(Set<Integer> brokers) {
         synchronized (lock) {
+            removed.clear();
             removed.addAll(brokers);
             closeUnexpected();
         }

@@ -82,10 +82,11 @@ final class RaftServerCalls implements RaftServerRpc {
         for (RaftPeer peer : added) {
             String address = peer.getAddress();
             int colon = address.lastIndexOf(':');
-            peers.put(
-                    peer.getId(),
-                    InetSocketAddress.createUnresolved(
-                            address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))));
+            int raftPort = Integer.parseInt(address.substring(colon + 1));
+            // A standalone broker has port 0. A group that replays this must not replace the address for all groups.
+            if (raftPort != 0) {
+                peers.put(peer.getId(), InetSocketAddress.createUnresolved(address.substring(0, colon), raftPort));
+            }
         }
     }
 

@@ -99,16 +99,24 @@ public final class ShardFiles {
     public int checkpoint() {
         available.run();
         synchronized (checkpointing) {
-            return checkpointNow();
+            return checkpointNow(released());
         }
     }
 
-    private int checkpointNow() {
+    /** As {@link #checkpoint}, but keeps no entries of earlier terms for other replicas: they must copy the shard. */
+    public void purge() {
+        available.run();
+        synchronized (checkpointing) {
+            checkpointNow(Release.ALL);
+        }
+    }
+
+    private int checkpointNow(Release release) {
         long raftIndex = machine.applied().raftIndex(); // read before the flush, which then covers at least this index
         index.flush();
         ReplicatedLog<?> driven = replicatedLog;
         if (driven != null && raftIndex >= 0) {
-            driven.release(released());
+            driven.release(release);
             driven.checkpointed(raftIndex);
             long floor = driven.payloadFloor();
             machine.payloadFloor(floor);

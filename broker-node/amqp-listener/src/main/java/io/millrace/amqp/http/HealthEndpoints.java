@@ -90,6 +90,7 @@ record HealthEndpoints(int self, Core core, FrontEndContext context, InstantSour
     private ApiResponse quorum() {
         ClusterHealth.View view = context.health().look();
         List<Integer> critical = core.partitions().image().shards().values().stream()
+                .filter(shard -> shard.state() != ShardEntry.State.CREATING)
                 .filter(shard -> shard.replicas().size() > 1 && shard.replicas().contains(self))
                 .filter(shard -> 2
                                 * shard.replicas().stream()

@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.ReplicaState;
@@ -33,7 +34,7 @@ import java.util.TreeSet;
 public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
     /**
      * Spreads the replicas evenly over all brokers, this one included. A broker that was being drained stays in the
-     * cluster.
+     * cluster, and one that was removed may start again.
      */
     public List<Move> add(Caller caller, int broker) {
         return caller.change(Operation.ALTER, Resource.CLUSTER)
@@ -42,9 +43,44 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
     }
 
     private List<Move> add(int broker) {
+        if (known(broker).state() == BrokerEntry.State.REMOVED) {
+            Formats.require(Formats.THIRD, metadata.image(), "Adding a removed broker again");
+            metadata.brokers().setState(broker, BrokerEntry.State.ACTIVE);
+            return List.of(); // it does not run yet
+        }
         member(broker);
         ClusterImage image = metadata.brokers().setState(broker, BrokerEntry.State.ACTIVE);
         return place(image, Spread.even(image));
+    }
+
+    /** Gives every shard three or five replicas. REPLICATION_UNSUPPORTED if too few brokers are active and respond. */
+    public List<Move> setReplication(Caller caller, int replication) {
+        return caller.change(Operation.ALTER, Resource.CLUSTER)
+                .with("set the replication to " + replication)
+                .get(() -> setReplication(replication));
+    }
+
+    private List<Move> setReplication(int replication) {
+        if (replication != 3 && replication != 5) {
+            throw Faults.invalid("cluster", "The replication must be 3 or 5, not " + replication + ".");
+        }
+        Formats.require(Formats.THIRD, metadata.image(), "Changing the replication");
+        Set<Integer> responding = health.look().reachable();
+        long available = metadata.image().brokers().values().stream()
+                .filter(broker -> broker.state() == BrokerEntry.State.ACTIVE
+                        && broker.peer() != null
+                        && responding.contains(broker.id()))
+                .count();
+        if (available < replication && replication != ShardChanges.wantedReplication(metadata.image())) {
+            throw Faults.failed(
+                    ErrorCode.REPLICATION_UNSUPPORTED,
+                    "cluster",
+                    "Replication " + replication + " needs " + replication
+                            + " cluster members that are active and respond, but there are " + available
+                            + ". Start more brokers first.");
+        }
+        ClusterImage image = metadata.scale().setReplication(replication);
+        return place(image, Spread.resized(image, replication, responding));
     }
 
     /**
@@ -64,7 +100,8 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
                     ErrorCode.REPLICATION_UNSUPPORTED,
                     resource(broker),
                     "No other broker can receive the replicas of shards " + homeless
-                            + ": every other broker already has a replica of them or is drained. Start another broker first.");
+                            + ": every other broker already has a replica of them or is drained. Start another broker first"
+                            + (metadata.image().replication() > 3 ? ", or run: millrace cluster replication 3" : "."));
         }
         ClusterImage image = metadata.brokers().setState(broker, BrokerEntry.State.DRAINING);
         return place(image, Spread.awayFromDraining(image));
@@ -91,7 +128,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
     }
 
     /**
-     * Ends a broker's membership for good. BROKER_NOT_EMPTY while the broker has a replica; SHARD_UNAVAILABLE while a
+     * Ends a broker's membership. BROKER_NOT_EMPTY while the broker has a replica; SHARD_UNAVAILABLE while a
      * shard has no leader that can confirm that the broker has none.
      */
     public void remove(Caller caller, int broker) {
@@ -187,7 +224,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
             to.removeAll(from);
             from.removeAll(replicas);
             metadata.brokers().place(shard, replicas);
-            if (!to.isEmpty()) {
+            if (!to.isEmpty() || !from.isEmpty()) {
                 moves.add(new Move(shard, to, from, "placed", false));
             }
         });
@@ -213,7 +250,9 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
                     resource(broker),
                     entry.peer() == null
                             ? "The broker is standalone."
-                            : "Broker " + broker + " was removed from the cluster, and its ID cannot be reused.");
+                            : "Broker " + broker
+                                    + " was removed from the cluster. To add it again, run: millrace cluster add "
+                                    + broker);
         }
         return entry;
     }

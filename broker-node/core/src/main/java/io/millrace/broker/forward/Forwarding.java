@@ -155,7 +155,7 @@ public final class Forwarding implements AutoCloseable {
     /** Returns the other brokers that lead shards. */
     public SortedSet<Integer> others() {
         SortedSet<Integer> others = new TreeSet<>();
-        partitions.image().shards().keySet().forEach(shard -> others.add(leader(shard)));
+        partitions.image().servingShards().forEach(shard -> others.add(leader(shard)));
         others.remove(HERE);
         return others;
     }

@@ -24,6 +24,7 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -289,6 +290,27 @@ public final class DataDirectory implements AutoCloseable {
         return formation;
     }
 
+    /** Returns the shards that a directory must contain, without locking it. Faults as {@link #open}. */
+    public static SortedSet<Integer> readShards(Path root) {
+        Identity identity = read(root);
+        try {
+            Incarnations listed = incarnations(root, identity);
+            return formation(root) != null
+                    ? listed.shards()
+                    : new TreeSet<>(IntStream.rangeClosed(0, identity.dataShards())
+                            .boxed()
+                            .toList());
+        } catch (IOException e) {
+            throw Faults.failed(
+                    ErrorCode.DAMAGED_DIRECTORY, root.toString(), "Cannot read the list of replicas: " + e, e);
+        }
+    }
+
+    /** Whether the directory has the data of a standalone broker. */
+    public boolean isStandalone() {
+        return formation == null && hadShards;
+    }
+
     /** Returns the shards that have a replica here, including replicas whose files are gone. */
     public SortedSet<Integer> shards() {
         SortedSet<Integer> found = incarnations.shards();
@@ -316,6 +338,11 @@ public final class DataDirectory implements AutoCloseable {
     public boolean hasBegun() {
         return !incarnations.replicas().isEmpty()
                 || Files.exists(root.resolve(SHARDS).resolve(BEGUN_FILE));
+    }
+
+    /** Whether a replica of the shard was ever created here, even if it was deleted since. */
+    boolean hasEverHad(int shard) {
+        return incarnations.replicas().containsKey(shard);
     }
 
     /** Returns the incarnation of the replica of a shard. */

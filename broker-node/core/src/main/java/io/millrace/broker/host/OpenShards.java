@@ -276,13 +276,28 @@ public final class OpenShards implements AutoCloseable {
             }
             closeReplica(id);
             directory.beginReplica(id, random);
-            beginWell(id);
+            beginWell(id, List.of());
+        }
+    }
+
+    /**
+     * Creates a new shard, whose only member is the replica here. Faults as {@link #add}; SHARD_UNAVAILABLE also if this
+     * directory has ever had a replica of the shard, because a second Raft group would have the same id.
+     */
+    public void create(int id, RaftVoter self) {
+        synchronized (lock) {
+            checkOpen(id);
+            if (directory.hasEverHad(id)) {
+                throw Faults.unavailable("shard/" + id, "This broker has already created the shard.");
+            }
+            directory.beginReplica(id, random);
+            beginWell(id, List.of(self));
         }
     }
 
     /** As {@link #begin}. Faults: SHARD_UNAVAILABLE where it is quarantined. */
-    private void beginWell(int id) {
-        begin(id);
+    private void beginWell(int id, List<RaftVoter> voters) {
+        begin(id, voters);
         String damage = quarantined().get(id);
         if (damage != null) {
             throw Faults.unavailable("shard/" + id, "Cannot open the replica: " + damage);
@@ -311,7 +326,7 @@ public final class OpenShards implements AutoCloseable {
             directory.deleteShard(id);
             directory.beginReplica(id, random);
             LOG.warn("Deleted the damaged replica of shard {}; it will be rebuilt from the other brokers", id);
-            beginWell(id);
+            beginWell(id, List.of());
         }
     }
 
@@ -353,10 +368,14 @@ public final class OpenShards implements AutoCloseable {
      * Opens the existing files, of which a new replica has none, and joins the Raft group; or quarantines the replica.
      */
     private void begin(int id) {
+        begin(id, List.of());
+    }
+
+    private void begin(int id, List<RaftVoter> voters) {
         ShardReplica replica = openFiles(id);
         if (replica != null) {
             replicas.put(id, replica);
-            raft().add(replica.spec(directory.incarnation(id), List.of()));
+            raft().add(replica.spec(directory.incarnation(id), voters));
             start(replica);
         }
     }

@@ -16,6 +16,7 @@ import java.util.List;
  * @param changing a membership change is in progress
  * @param firstIndex first entry of the Raft log, where this replica leads
  * @param copy of another broker's replica, which is to replace this one
+ * @param timeMillis the current time of a data shard; 0: not reported
  */
 public record ReplicaState(
         int shard,
@@ -31,7 +32,8 @@ public record ReplicaState(
         List<MemberState> members,
         boolean changing,
         long firstIndex,
-        CopyState copy) {
+        CopyState copy,
+        long timeMillis) {
     public ReplicaState {
         members = List.copyOf(members);
     }

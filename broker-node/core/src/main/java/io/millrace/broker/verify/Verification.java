@@ -110,7 +110,7 @@ public final class Verification {
         try {
             ClusterImage seen = image.get();
             List<ShardEntry> shards = seen.shards().values().stream()
-                    .filter(each -> each.kind() == ShardEntry.Kind.DATA)
+                    .filter(each -> each.kind() == ShardEntry.Kind.DATA && each.state() != ShardEntry.State.CREATING)
                     .filter(each -> topic == null || topic.shards().contains(each.id()))
                     .toList();
             ShardRun.Totals totals = new ShardRun.Totals(shards.size(), listener);

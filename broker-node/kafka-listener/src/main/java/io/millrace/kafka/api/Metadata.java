@@ -64,7 +64,7 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
         long size = size(call, wanted);
         // A large response is likely to name every shard, and finding out would take long.
         CompletableFuture<Void> elected = core.elections()
-                .ended(size > KafkaCore.MAX_INLINE_ITEMS ? core.image().shards().keySet() : shards(call, wanted));
+                .ended(size > KafkaCore.MAX_INLINE_ITEMS ? core.image().servingShards() : shards(call, wanted));
         return elected.isDone()
                 ? core.build(size, () -> answer(request, call, wanted, Map.of()))
                 : elected.thenApplyAsync(

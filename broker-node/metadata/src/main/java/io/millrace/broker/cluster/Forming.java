@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * that has it. So there is exactly one decision, however brokers stop and restart: no other broker can make one, and
  * the deciding broker makes none once one is stored. If that broker loses its disk later, it finds that the other
  * brokers are members of a cluster, and joins them.
+ *
+ * <p>If one seed has the data of a standalone broker, that seed decides instead. It is the only voter, and the others join.
  */
 public final class Forming {
     /** Permitted numbers of voters of a new cluster. */
@@ -72,7 +74,10 @@ public final class Forming {
                 silent.add(one.getKey());
             }
         }
-        Fault fault = contradiction(self, told);
+        Fault fault = otherData(self, told);
+        if (fault == null) {
+            fault = contradiction(self, told);
+        }
         if (fault != null) {
             return new Decision.Refuse(fault);
         }
@@ -88,6 +93,21 @@ public final class Forming {
                     + told.size() + " of " + answers.size() + " responded)");
         }
         return allNew(self, told, newCluster);
+    }
+
+    /** Refuses standalone data beside any other data, even with the same cluster id: one of them may be a backup. */
+    private static @Nullable Fault otherData(Member self, Map<Address, Member> told) {
+        for (Map.Entry<Address, Member> one : told.entrySet()) {
+            Member other = one.getValue();
+            if (self.hasData() && !other.peer().isSame(self.peer()) && (other.hasData() || other.formed() != null)) {
+                return Fault.of(
+                        ErrorCode.WRONG_CLUSTER,
+                        "seed/" + one.getKey(),
+                        "This broker has the data of a standalone broker, but the seed has data too, and the two cannot"
+                                + " be merged. Remove cluster.seeds, or list only this broker and brokers with empty directories.");
+            }
+        }
+        return null;
     }
 
     private static @Nullable Fault contradiction(Member self, Map<Address, Member> told) {
@@ -129,7 +149,13 @@ public final class Forming {
 
     private static Decision allNew(Member self, Map<Address, Member> told, UUID newCluster) {
         if (told.values().stream().noneMatch(member -> member.peer().isSame(self.peer()))) {
-            return new Decision.Wait("waiting for the seeds to form a cluster; this broker is not a seed");
+            return self.hasData()
+                    ? new Decision.Refuse(
+                            Fault.of(
+                                    ErrorCode.WRONG_CLUSTER,
+                                    "cluster.seeds",
+                                    "This broker has the data of a standalone broker, so it must be a seed. Add it to cluster.seeds on all brokers."))
+                    : new Decision.Wait("waiting for the seeds to form a cluster; this broker is not a seed");
         }
         if (!SIZES.contains(told.size())) {
             return new Decision.Refuse(Fault.of(
@@ -151,7 +177,13 @@ public final class Forming {
         if (security == null || told.values().stream().anyMatch(member -> member.security() != security)) {
             return new Decision.Refuse(disagreement(told.values()));
         }
+        boolean hasData = told.values().stream().anyMatch(Member::hasData);
+        int formats = told.values().stream().mapToInt(Member::formats).min().orElseThrow();
+        if (self.hasData() && formats < self.formats()) {
+            return new Decision.Wait("a seed runs an earlier release; install the same release on all brokers");
+        }
         List<Peer> voters = told.values().stream()
+                .filter(member -> member.hasData() || !hasData)
                 .map(Member::peer)
                 .sorted(java.util.Comparator.comparingInt(Peer::broker))
                 .toList();
@@ -169,7 +201,7 @@ public final class Forming {
                 wanted == null ? newCluster : wanted,
                 Math.multiplyExact(self.dataShards(), voters.size()),
                 voters,
-                told.values().stream().mapToInt(Member::formats).min().orElseThrow(),
+                formats,
                 security));
     }
 

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param formats the newest that it knows
  * @param security what a new cluster should require; null: the broker needs a certificate first
  * @param formed the cluster that it is a member of; null: it is in none yet
+ * @param hasData whether it has the data of a standalone broker; {@code wantedCluster} and {@code dataShards} then
+ *     describe that data
  */
 public record Member(
         Peer peer,
@@ -21,12 +23,13 @@ public record Member(
         int dataShards,
         int formats,
         @Nullable SecurityLevel security,
-        @Nullable Formation formed) {
+        @Nullable Formation formed,
+        boolean hasData) {
     public Member {
         seeds = List.copyOf(seeds);
     }
 
     public Member formed(Formation formation) {
-        return new Member(peer, wantedCluster, seeds, dataShards, formats, security, formation);
+        return new Member(peer, wantedCluster, seeds, dataShards, formats, security, formation, false);
     }
 }

@@ -50,11 +50,7 @@ public final class Settings {
             "ID of the cluster (a UUID). If empty, the ID in the data directory is used, or one is generated"
                     + " for a new directory.");
     public static final Setting<Integer> BROKER_ID = Setting.number(
-            "cluster.broker-id",
-            1,
-            Integer.MAX_VALUE,
-            "1",
-            "ID of this broker. An ID cannot be reused within a cluster.");
+            "cluster.broker-id", 1, Integer.MAX_VALUE, "1", "ID of this broker, unique within its cluster.");
     public static final Setting<String> RACK =
             Setting.text("cluster.rack", "", "Rack or availability zone of this broker.");
     public static final Setting<String> SEEDS = Setting.text(

@@ -1,18 +1,23 @@
 package io.millrace.broker.placement;
 
+import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +37,9 @@ public final class Reconciler {
      * Maximum number of entries that a member may be behind and still count as caught up: it gets them within a moment.
      */
     static final long CLOSE_ENTRIES = 200;
+
+    /** Maximum difference between the time of a new shard and that of the others. */
+    private static final long CLOSE_MILLIS = 5_000;
 
     private final ClusterImage image;
     private final Seen seen;
@@ -60,6 +68,7 @@ public final class Reconciler {
         image.shards().values().stream()
                 .sorted(begunFirst.thenComparing(ShardEntry::id))
                 .forEach(reconciler::plan);
+        reconciler.closeRemovedShards();
         return new Plan(reconciler.steps, List.copyOf(reconciler.moves.values()));
     }
 
@@ -101,7 +110,11 @@ public final class Reconciler {
     private void plan(ShardEntry entry) {
         int id = entry.id();
         Seen.Shard shard = seen.shard(id);
+        boolean isNew = entry.state() == ShardEntry.State.CREATING;
         if (shard == null) {
+            if (isNew) {
+                create(entry, bootstrap(entry));
+            }
             return; // without an answer of its leader the shard's members are unknown, and no step is possible
         }
         Set<Seat> wanted = wanted(entry, shard);
@@ -113,14 +126,25 @@ public final class Reconciler {
             closeLeftOvers(id, shard, wanted);
         }
         if (missing.isEmpty() && surplus.isEmpty()) {
+            if (isNew) {
+                create(entry, activate(id, shard));
+            }
             return;
         }
         Set<Integer> involved = brokers(missing);
         involved.add(shard.leader().broker());
-        boolean isFull = involved.stream().anyMatch(broker -> moving.getOrDefault(broker, 0) >= maxMoves);
+        // A new shard has nothing to copy.
+        boolean isFull = !isNew && involved.stream().anyMatch(broker -> moving.getOrDefault(broker, 0) >= maxMoves);
         String copying = copying(id, missing);
-        if (busy.contains(id) || shard.isChanging() || copying != null) {
+        boolean isBusy = busy.contains(id) || shard.isChanging();
+        if (isBusy || copying != null) {
             count(involved);
+            Step parallel = !isBusy && needsPair(shard, missing)
+                    ? addPair(id, shard, missing).step()
+                    : null;
+            if (parallel != null) {
+                steps.add(parallel);
+            }
             add(id, missing, surplus, copying == null ? catchingUp(id, shard, missing) : copying, false);
         } else {
             Next next = isFull
@@ -132,6 +156,38 @@ public final class Reconciler {
             }
             add(id, missing, surplus, next.state(), next.step() == null);
         }
+    }
+
+    private void create(ShardEntry entry, Next next) {
+        if (next.step() != null && !busy.contains(entry.id())) {
+            steps.add(next.step());
+        }
+        moves.put(
+                entry.id(),
+                new Move(entry.id(), Set.copyOf(entry.replicas()), Set.of(), next.state(), next.step() == null));
+    }
+
+    private Next bootstrap(ShardEntry entry) {
+        ShardEntry.Founder founder = Objects.requireNonNull(entry.founder());
+        Seat seat = new Seat(founder.broker(), founder.incarnation());
+        String obstacle = obstacle(entry.id(), seat);
+        if (obstacle != null || seen.isOpen(seat, entry.id())) {
+            return new Next(null, obstacle == null ? "the new shard is electing its leader" : obstacle);
+        }
+        return new Next(new Step.Bootstrap(entry.id(), seat), "broker " + seat.broker() + " is creating the shard");
+    }
+
+    /** A shard's time never falls, so one that has started with a wrong clock would expire records early for ever. */
+    private Next activate(int id, Seen.Shard shard) {
+        List<Long> times = image.servingShards().stream()
+                .flatMap(other -> Stream.ofNullable(seen.shard(other)))
+                .map(Seen.Shard::timeMillis)
+                .sorted()
+                .toList();
+        return !times.isEmpty() && Math.abs(shard.timeMillis() - times.get(times.size() / 2)) <= CLOSE_MILLIS
+                ? new Next(new Step.Activate(id), "the new shard is being activated")
+                : new Next(
+                        null, "the time of the new shard differs from that of the others; check the brokers' clocks");
     }
 
     private void count(Set<Integer> involved) {
@@ -170,6 +226,12 @@ public final class Reconciler {
             new Next(null, "a majority of the shard's replicas is unavailable or lagging");
 
     private Next next(int id, Seen.Shard shard, Set<Seat> wanted, Set<Seat> missing, Set<Seat> surplus) {
+        if (wasStandalone(shard)) {
+            return new Next(new Step.UpdateAddress(id, shard.leader()), "the shard is being prepared for replication");
+        }
+        if (needsPair(shard, missing)) {
+            return addPair(id, shard, missing);
+        }
         if (surplus.contains(shard.leader())) {
             Seat heir = wanted.stream()
                     .filter(seat -> shard.voters().contains(seat) && isWell(seat, id, shard))
@@ -181,36 +243,22 @@ public final class Reconciler {
                         "transferring leadership to broker " + heir.broker());
             }
         }
-        String obstacle = null;
+        Next blocked = null;
         for (Seat seat : missing) {
-            if (shard.voters().contains(seat)) {
-                return leaveDamaged(id, shard, seat);
-            }
-            if (seen.damage(seat, id) != 0) {
-                return new Next(
-                        new Step.Refill(
-                                id, seat, seen.damage(seat, id), shard.leader().broker(), shard.voters()),
-                        "the damaged replica on broker " + seat.broker() + " is being rebuilt");
-            }
-            String why = obstacle(id, seat);
-            if (why != null) {
-                obstacle = why;
-            } else if (!seen.isOpen(seat, id)) {
-                return new Next(new Step.Open(id, seat), "broker " + seat.broker() + " is creating a replica");
-            } else if (!shard.log().continues(seen.applied(seat, id))) {
-                return new Next(
-                        new Step.Copy(id, seat, shard.leader().broker()),
-                        "broker " + seat.broker() + " is copying the shard, because the leader's log starts at entry "
-                                + shard.firstIndex());
-            } else {
+            Next preparation = prepare(id, shard, seat);
+            if (preparation == null) {
                 Seat leaving = leaving(id, shard, surplus);
                 return leaving == null || isWell(leaving, id, shard)
                         ? add(id, shard, seat)
                         : remove(id, shard, leaving);
             }
+            if (preparation.step() != null) {
+                return preparation;
+            }
+            blocked = preparation;
         }
-        if (obstacle != null) {
-            return new Next(null, obstacle);
+        if (blocked != null) {
+            return blocked;
         }
         Seat leaving = leaving(id, shard, surplus);
         return leaving == null
@@ -219,6 +267,72 @@ public final class Reconciler {
                         "broker " + shard.leader().broker()
                                 + " is leaving the shard, but no other replica can become the leader")
                 : remove(id, shard, leaving);
+    }
+
+    /** Returns what a replica needs before it can become a member; null: nothing. */
+    private @Nullable Next prepare(int id, Seen.Shard shard, Seat seat) {
+        if (shard.voters().contains(seat)) {
+            return leaveDamaged(id, shard, seat);
+        }
+        if (seen.damage(seat, id) != 0) {
+            return new Next(
+                    new Step.Refill(
+                            id, seat, seen.damage(seat, id), shard.leader().broker(), shard.voters()),
+                    "the damaged replica on broker " + seat.broker() + " is being rebuilt");
+        }
+        String copying = copying(id, Set.of(seat));
+        String obstacle = copying == null ? obstacle(id, seat) : copying;
+        if (obstacle != null) {
+            return new Next(null, obstacle);
+        }
+        if (!seen.isOpen(seat, id)) {
+            return new Next(new Step.Open(id, seat), "broker " + seat.broker() + " is creating a replica");
+        }
+        return shard.log().continues(seen.applied(seat, id))
+                ? null
+                : new Next(
+                        new Step.Copy(id, seat, shard.leader().broker()),
+                        "broker " + seat.broker() + " is copying the shard, because the leader's log starts at entry "
+                                + shard.firstIndex());
+    }
+
+    private boolean wasStandalone(Seen.Shard shard) {
+        BrokerEntry broker = image.brokers().get(shard.leader().broker());
+        Peer peer = broker == null ? null : broker.peer();
+        return image.formats() >= Formats.THIRD
+                && shard.voters().size() == 1
+                && peer != null
+                && !shard.leaderAddress().equals(peer.host() + ":" + peer.raftPort());
+    }
+
+    private static boolean needsPair(Seen.Shard shard, Set<Seat> missing) {
+        return shard.voters().size() == 1 && missing.size() > 1;
+    }
+
+    /**
+     * A shard with two members needs both, so its second member waits until the third is ready too. It does not wait so
+     * long for a slower copy that its own would be outdated: the two would then take turns for ever.
+     */
+    private Next addPair(int id, Seen.Shard shard, Set<Seat> missing) {
+        List<Seat> ready = new ArrayList<>();
+        Next blocked = NO_MAJORITY;
+        for (Seat seat : missing) {
+            Next preparation = prepare(id, shard, seat);
+            if (preparation == null) {
+                ready.add(seat);
+            } else if (preparation.step() == null) {
+                blocked = preparation;
+            } else {
+                return preparation;
+            }
+            if (ready.size() == 2) {
+                return add(id, shard, ready.get(0));
+            }
+        }
+        boolean isUrgent = !ready.isEmpty()
+                && copying(id, missing) != null
+                && !shard.log().isRecent(seen.applied(ready.get(0), id));
+        return isUrgent ? add(id, shard, ready.get(0)) : blocked;
     }
 
     private @Nullable String obstacle(int id, Seat seat) {
@@ -280,6 +394,16 @@ public final class Reconciler {
         return seat.equals(shard.leader())
                 || (seen.isOpen(seat, id)
                         && shard.index() - shard.indexes().getOrDefault(seat, Long.MIN_VALUE / 2) <= CLOSE_ENTRIES);
+    }
+
+    /** Closes the replicas of removed shards, also on a broker that was down at the time. */
+    private void closeRemovedShards() {
+        seen.brokers()
+                .forEach((broker, state) -> state.replicas().forEach((id, incarnation) -> {
+                    if (ShardChanges.wasRemoved(image, id)) {
+                        steps.add(new Step.Close(id, new Seat(broker, incarnation)));
+                    }
+                }));
     }
 
     /** Closes replicas that are no members and are not to become members. */

@@ -56,12 +56,31 @@ public record Seen(Map<Integer, Broker> brokers, Map<Integer, Shard> shards) {
      * @param firstIndex first entry of the leader's log
      * @param index of the leader's last committed entry
      * @param indexes last entry of each peer, where it is known
+     * @param timeMillis the time of a data shard; 0: not reported
+     * @param leaderAddress of the leader in the Raft configuration, as host:port; empty: not reported
      */
     public record Shard(
-            Seat leader, Set<Seat> voters, boolean isChanging, long firstIndex, long index, Map<Seat, Long> indexes) {
+            Seat leader,
+            Set<Seat> voters,
+            boolean isChanging,
+            long firstIndex,
+            long index,
+            Map<Seat, Long> indexes,
+            long timeMillis,
+            String leaderAddress) {
         public Shard {
             voters = Set.copyOf(voters);
             indexes = Map.copyOf(indexes);
+        }
+
+        public Shard(
+                Seat leader,
+                Set<Seat> voters,
+                boolean isChanging,
+                long firstIndex,
+                long index,
+                Map<Seat, Long> indexes) {
+            this(leader, voters, isChanging, firstIndex, index, indexes, 0, "");
         }
 
         LogWindow log() {

@@ -6,6 +6,18 @@ import java.util.Set;
 public sealed interface Step {
     int shard();
 
+    /** Creates a new shard, with its founder as the only member. A broker does so at most once for a shard. */
+    record Bootstrap(int shard, Seat seat) implements Step {}
+
+    /** Lets a new shard receive partitions and slots. */
+    record Activate(int shard) implements Step {}
+
+    /**
+     * Prepares a shard of a formerly standalone broker for further members. Its Raft configuration gets the broker's
+     * registered address. Before that its log is purged, because the broker has kept no payload for other replicas.
+     */
+    record UpdateAddress(int shard, Seat leader) implements Step {}
+
     /** Creates an empty replica on a broker. It knows no other member until the leader adds it. */
     record Open(int shard, Seat seat) implements Step {}
 
@@ -59,6 +71,6 @@ public sealed interface Step {
     /** Transfers leadership to another member, because the leader is to be removed. */
     record HandOver(int shard, int leader, Seat to) implements Step {}
 
-    /** Closes a replica that is no longer a member, and deletes its files. */
+    /** Closes a replica that is no longer a member or whose shard was removed, and deletes its files. */
     record Close(int shard, Seat seat) implements Step {}
 }

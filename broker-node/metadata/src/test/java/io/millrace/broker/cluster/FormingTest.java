@@ -41,7 +41,33 @@ final class FormingTest {
     }
 
     private static Member fresh(int broker, int seeds) {
-        return new Member(peer(broker, 100 + broker), null, seeds(seeds), 2, 1, SecurityLevel.OPEN, null);
+        return new Member(peer(broker, 100 + broker), null, seeds(seeds), 2, 1, SecurityLevel.OPEN, null, false);
+    }
+
+    private static Member standalone(int broker) {
+        return new Member(peer(broker, 100 + broker), OTHER, seeds(3), 4, 1, SecurityLevel.OPEN, null, true);
+    }
+
+    @Test
+    void aSeedWithStandaloneDataFormsTheClusterAloneWhateverItsId() {
+        Map<Address, Answer> answers = told(fresh(1, 3), standalone(2), fresh(3, 3));
+        Formation formation = new Formation(OTHER, 4, List.of(peer(2, 102)), 1, SecurityLevel.OPEN);
+
+        assertThat(waits(Forming.decide(fresh(1, 3), answers, new UUID(1, 1)))).contains("broker 2");
+        assertThat(Forming.decide(standalone(2), answers, OTHER)).isEqualTo(new Decision.Form(formation));
+        assertThat(Forming.decide(fresh(1, 3), told(standalone(2).formed(formation)), new UUID(1, 1)))
+                .isEqualTo(new Decision.Join(formation));
+    }
+
+    @Test
+    void standaloneDataIsNeverMergedWithOtherData() {
+        Formation grown = new Formation(OTHER, 4, List.of(peer(2, 102)), 1, SecurityLevel.OPEN);
+        for (Member other : List.of(standalone(3), fresh(3, 3).formed(grown))) {
+            Decision decision = Forming.decide(standalone(2), told(fresh(1, 3), standalone(2), other), OTHER);
+            assertThat(refuses(decision).code()).isEqualTo(ErrorCode.WRONG_CLUSTER);
+        }
+        assertThat(refuses(Forming.decide(standalone(4), allNew(3), OTHER)).message())
+                .contains("must be a seed");
     }
 
     private static Map<Address, Answer> told(Member... members) {
@@ -103,7 +129,7 @@ final class FormingTest {
 
     @Test
     void otherListsOfSeedsAreWaitedOutAloud() {
-        Member odd = new Member(peer(3, 103), null, seeds(2), 2, 1, SecurityLevel.OPEN, null);
+        Member odd = new Member(peer(3, 103), null, seeds(2), 2, 1, SecurityLevel.OPEN, null, false);
         Map<Address, Answer> answers = told(fresh(1, 3), fresh(2, 3), odd);
         assertThat(waits(Forming.decide(fresh(1, 3), answers, CLUSTER)))
                 .contains("host-3:7072 has a different seed list");
@@ -121,7 +147,7 @@ final class FormingTest {
         Map<Address, Answer> answers = told(fresh(1, 3).formed(formation), fresh(2, 3));
         answers.put(address(3), new Answer.Silent("dead"));
         assertThat(Forming.decide(fresh(2, 3), answers, OTHER)).isEqualTo(new Decision.Form(formation));
-        Member lostItsDisk = new Member(peer(2, 555), null, seeds(3), 2, 1, SecurityLevel.OPEN, null);
+        Member lostItsDisk = new Member(peer(2, 555), null, seeds(3), 2, 1, SecurityLevel.OPEN, null, false);
         Map<Address, Answer> seen = told(fresh(1, 3).formed(formation), lostItsDisk);
         assertThat(Forming.decide(lostItsDisk, seen, OTHER)).isEqualTo(new Decision.Join(formation));
         assertThat(Forming.decide(fresh(4, 3), told(fresh(3, 3).formed(formation)), OTHER))
@@ -136,11 +162,11 @@ final class FormingTest {
     }
 
     private static Member knowing(int broker, int formats) {
-        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, formats, SecurityLevel.OPEN, null);
+        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, formats, SecurityLevel.OPEN, null, false);
     }
 
     private static Member wanting(int broker, @Nullable SecurityLevel level) {
-        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, 2, level, null);
+        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, 2, level, null, false);
     }
 
     private static Decision decision(@Nullable SecurityLevel third) {
@@ -161,7 +187,7 @@ final class FormingTest {
 
     @Test
     void aConfiguredClusterIdCounts() {
-        Member wants = new Member(peer(2, 102), OTHER, seeds(3), 2, 1, SecurityLevel.OPEN, null);
+        Member wants = new Member(peer(2, 102), OTHER, seeds(3), 2, 1, SecurityLevel.OPEN, null, false);
         Decision decision = Forming.decide(fresh(1, 3), told(fresh(1, 3), wants, fresh(3, 3)), CLUSTER);
         assertThat(((Decision.Form) decision).formation().clusterId()).isEqualTo(OTHER);
         Formation formation =
@@ -187,7 +213,8 @@ final class FormingTest {
     void anIdThatTwoBrokersHaveIsRefused() {
         Map<Address, Answer> answers = allNew(3);
         answers.put(
-                address(3), new Answer.Told(new Member(peer(2, 999), null, seeds(3), 2, 1, SecurityLevel.OPEN, null)));
+                address(3),
+                new Answer.Told(new Member(peer(2, 999), null, seeds(3), 2, 1, SecurityLevel.OPEN, null, false)));
         assertThat(refuses(Forming.decide(fresh(1, 3), answers, CLUSTER)).code())
                 .isEqualTo(ErrorCode.BROKER_ID_IN_USE);
         assertThat(refuses(Forming.decide(fresh(2, 3), answers, CLUSTER)).code())
@@ -215,7 +242,7 @@ final class FormingTest {
         }
 
         private Member member() {
-            return new Member(peer(id, incarnation), null, seeds(3), 1, 1, SecurityLevel.OPEN, written);
+            return new Member(peer(id, incarnation), null, seeds(3), 1, 1, SecurityLevel.OPEN, written, false);
         }
     }
 

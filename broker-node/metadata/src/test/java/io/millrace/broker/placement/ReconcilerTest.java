@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.BrokerEntry.State;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -266,6 +267,74 @@ final class ReconcilerTest {
         assertThat(Reconciler.plan(image, seen, Set.of(), 1).steps())
                 .extracting(Step::shard)
                 .containsExactly(1, 2);
+    }
+
+    @Test
+    void aSecondMemberWaitsForTheThirdUnlessItsOwnCopyGetsOld() {
+        ClusterImage image = Images.of(brokers(3), Map.of(1, List.of(1, 2, 3)));
+        Map<Integer, Seen.Shard> alone = Map.of(1, new Seen.Shard(seat(1), Set.of(seat(1)), false, 500, 900, Map.of()));
+        Seen.Broker copying = new Seen.Broker(1, Map.of(), Map.of(1, -1L), Map.of(), Map.of(1, "is copied"));
+        Seen.Broker recent = new Seen.Broker(1, Map.of(), Map.of(1, 890L), Map.of(), Map.of());
+        Seen.Broker old = new Seen.Broker(1, Map.of(), Map.of(1, 600L), Map.of(), Map.of());
+
+        assertThat(steps(image, Map.of(2, copying, 3, alive(1)), alone)).containsExactly(new Step.Copy(1, seat(3), 1));
+        assertThat(steps(image, Map.of(2, recent, 3, copying), alone)).isEmpty();
+        assertThat(steps(image, Map.of(2, old), alone)).as("the third is down").isEmpty();
+        assertThat(steps(image, Map.of(2, old, 3, copying), alone))
+                .containsExactly(new Step.Add(1, 1, Set.of(seat(1)), seat(2)));
+    }
+
+    private static List<Step> steps(
+            ClusterImage image, Map<Integer, Seen.Broker> brokers, Map<Integer, Seen.Shard> shards) {
+        return Reconciler.plan(image, new Seen(brokers, shards), Set.of(), 2).steps();
+    }
+
+    private static ClusterImage changed(ClusterImage.Outcome outcome) {
+        return ((ClusterImage.Outcome.Changed) outcome).image();
+    }
+
+    private static ClusterImage creatingShardTwo() {
+        return changed(ShardChanges.add(Images.of(brokers(2), Map.of(1, List.of(1))), 2, List.of(2)));
+    }
+
+    private static Seen.Shard at(int leader, long timeMillis) {
+        return new Seen.Shard(seat(leader), Set.of(seat(leader)), false, 0, 0, Map.of(), timeMillis, "");
+    }
+
+    @Test
+    void aNewShardIsCreatedOnceByItsFounderAndActivatedOnlyWithTheRightTime() {
+        ClusterImage image = creatingShardTwo();
+        Map<Integer, Seen.Broker> created = Map.of(1, alive(1), 2, alive(2));
+
+        assertThat(steps(image, Map.of(2, alive()), Map.of())).containsExactly(new Step.Bootstrap(2, seat(2)));
+        assertThat(steps(image, Map.of(2, again(7)), Map.of()))
+                .as("another directory")
+                .isEmpty();
+        assertThat(steps(image, created, Map.of())).isEmpty();
+        assertThat(steps(image, created, Map.of(1, at(1, 1_000), 2, at(2, 7_000))))
+                .isEmpty();
+        assertThat(steps(image, created, Map.of(1, at(1, 1_000), 2, at(2, 5_000))))
+                .containsExactly(new Step.Activate(2));
+    }
+
+    @Test
+    void aNewShardExpiresUnlessItIsActivated() {
+        CreationTimeouts timeouts = new CreationTimeouts();
+        long end = 9 + CreationTimeouts.TIMEOUT.toNanos();
+
+        assertThat(timeouts.expired(creatingShardTwo(), 9)).isEmpty();
+        assertThat(timeouts.expired(creatingShardTwo(), end - 1)).isEmpty();
+        assertThat(timeouts.expired(creatingShardTwo(), end)).containsExactly(2);
+        assertThat(timeouts.expired(changed(ShardChanges.activate(creatingShardTwo(), 2)), end))
+                .isEmpty();
+    }
+
+    @Test
+    void aRemovedShardIsClosedButNotOneThatIsNewerThanTheMetadata() {
+        ClusterImage image = changed(ShardChanges.remove(creatingShardTwo(), 2));
+        Seen.Broker broker = new Seen.Broker(1, Map.of(2, 1, 3, 1), Map.of(2, 0L, 3, 0L), Map.of(), Map.of());
+
+        assertThat(steps(image, Map.of(2, broker), Map.of())).containsExactly(new Step.Close(2, seat(2)));
     }
 
     /** A cluster as the planner thinks that it is: steps fail, are cut off, or are done; leaders change. */

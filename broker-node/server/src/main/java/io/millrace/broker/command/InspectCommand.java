@@ -30,6 +30,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -83,16 +84,17 @@ public final class InspectCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         try {
             Identity identity = DataDirectory.read(root);
+            SortedSet<Integer> shards = DataDirectory.readShards(root);
             out.printf(
                     Locale.ROOT,
                     "cluster %s, broker %d, incarnation %d, %d data shard(s), directory of format %d%n",
                     identity.clusterId(),
                     identity.brokerId(),
                     identity.incarnation(),
-                    identity.dataShards(),
+                    shards.tailSet(ShardEntry.METADATA_SHARD + 1).size(),
                     Identity.FORMAT);
             Map<UUID, String> topics = Map.of();
-            for (int id = 0; id <= identity.dataShards(); id++) {
+            for (int id : shards) {
                 if (id == ShardEntry.METADATA_SHARD) {
                     topics = metadata(root, out);
                 }

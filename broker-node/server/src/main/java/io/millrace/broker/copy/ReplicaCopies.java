@@ -10,12 +10,16 @@ import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.replication.RaftVoter;
 import io.millrace.replication.checkpoint.CheckpointDownload;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.clean.Pace;
 import io.millrace.storage.file.DiskFiles;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -51,6 +55,7 @@ public final class ReplicaCopies implements AutoCloseable {
 
     private static final long GOES_ON_LOOK_MILLIS = 100;
     private static final long TIDY_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long RELEASE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long CLOSE_MILLIS = 10_000;
 
     private final OpenShards shards;
@@ -63,6 +68,9 @@ public final class ReplicaCopies implements AutoCloseable {
     private final Thread thread;
     private final AtomicLong readBytes = new AtomicLong(); // of completed copies
     private final AtomicLong installs = new AtomicLong();
+    /** Checkpoints whose source keeps its log until the installed copy is a member. Used only by the thread. */
+    private final Map<Integer, RemoteCheckpoint> held = new HashMap<>();
+
     private int copying; // broker id, used only by the thread
     private volatile @Nullable CheckpointDownload running;
 
@@ -159,15 +167,37 @@ public final class ReplicaCopies implements AutoCloseable {
     private void run() {
         try {
             while (closing.getCount() > 0) {
-                Wanted next = wanted.next(TIDY_NANOS);
+                Wanted next = wanted.next(held.isEmpty() ? TIDY_NANOS : RELEASE_NANOS);
+                List.copyOf(held.keySet()).stream()
+                        .filter(shard -> !isJoining(shard))
+                        .forEach(this::release);
                 if (next == null) {
                     discardForgotten();
                 } else {
+                    release(next.shard());
                     copyOne(next);
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // no other thread interrupts this one; it ends
+        }
+    }
+
+    private boolean isJoining(int shard) {
+        String self = RaftVoter.peerId(sources.self(), shards.incarnation(shard));
+        try {
+            return shards.raft().replicas(shard).voters().stream()
+                    .noneMatch(voter -> voter.peerId().equals(self));
+        } catch (FaultException e) {
+            return false; // the replica was closed
+        }
+    }
+
+    /** A source has few checkpoints at a time, so the next broker would otherwise wait until the lease ends. */
+    private void release(int shard) {
+        RemoteCheckpoint checkpoint = held.remove(shard);
+        if (checkpoint != null) {
+            checkpoint.close();
         }
     }
 
@@ -262,8 +292,9 @@ public final class ReplicaCopies implements AutoCloseable {
             }
             return true;
         } finally {
-            // For a replica that is still to become a member, the source keeps its log until the lease ends.
-            if (!isUsed || !next.isOrdered()) {
+            if (isUsed && next.isOrdered()) {
+                held.put(shard, checkpoint);
+            } else {
                 checkpoint.close();
             }
         }

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.queue.QueueDispatch;
@@ -266,6 +267,10 @@ public final class ActiveMember implements AutoCloseable {
             reasons.add("the metadata is not in sync with its leader");
         }
         for (int shard : own.shards().ids()) {
+            if (ShardChanges.wasRemoved(image, shard)
+                    || isCreating(image.shards().get(shard))) {
+                continue; // no client needs it
+            }
             if (membership.leaders().broker(shard) == LeaderTable.UNKNOWN) {
                 reasons.add("shard/" + shard + " has no known leader");
             } else if (!isReady(shard)) {
@@ -273,12 +278,17 @@ public final class ActiveMember implements AutoCloseable {
             }
         }
         for (ShardEntry shard : image.shards().values()) {
-            if (shard.replicas().contains(membership.self().broker())
+            if (!isCreating(shard)
+                    && shard.replicas().contains(membership.self().broker())
                     && !own.shards().ids().contains(shard.id())) {
                 reasons.add("shard/" + shard.id() + " is assigned to this broker, but its replica does not exist yet");
             }
         }
         return reasons;
+    }
+
+    private static boolean isCreating(@Nullable ShardEntry shard) {
+        return shard != null && shard.state() == ShardEntry.State.CREATING;
     }
 
     /** Whether the replica has a known leader, and has caught up with its leader once. */

@@ -107,6 +107,9 @@ record ClusterInspector(
         }
         problems.addAll(MissingListeners.problems(image.brokers().values()));
         for (ShardEntry shard : image.shards().values()) {
+            if (shard.state() == ShardEntry.State.CREATING) {
+                continue; // it is reported as a move
+            }
             Map<Integer, ReplicaState> states = new TreeMap<>();
             for (int broker : shard.replicas()) {
                 ReplicaState state = view.replica(shard.id(), broker);

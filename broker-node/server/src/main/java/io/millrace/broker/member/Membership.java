@@ -13,6 +13,7 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ContactHost;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.host.DataDirectory;
+import io.millrace.broker.host.Identity;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataView;
@@ -185,6 +186,18 @@ public final class Membership implements AutoCloseable {
                 ports.raftPort(),
                 ports.payloadPort());
         Security setting = config.tls().security();
+        if (directory.isStandalone()) {
+            Identity identity = directory.identity();
+            return new Member(
+                    peer,
+                    identity.clusterId(),
+                    ports.seeds(),
+                    identity.dataShards(),
+                    Formats.NEWEST,
+                    tls.level(),
+                    null,
+                    true);
+        }
         Formation known = directory.formation();
         return new Member(
                 peer,
@@ -194,7 +207,8 @@ public final class Membership implements AutoCloseable {
                 Formats.NEWEST,
                 setting.first(ContactHost.isLocal(config), tls.peers().isOn()),
                 // A broker that joins does as those that it asks.
-                known == null ? null : known.requiring(tls.level()));
+                known == null ? null : known.requiring(tls.level()),
+                false);
     }
 
     private static Formation join(BrokerConfig config, DataDirectory directory, Member me, Seeds seeds, BrokerTls tls) {
@@ -362,7 +376,7 @@ public final class Membership implements AutoCloseable {
     }
 
     /** Opens streams to all brokers that are known by now, and refuses those of removed brokers. */
-    void connect() {
+    synchronized void connect() {
         Map<Integer, PeerAddress> addresses = new HashMap<>();
         book.all().forEach((broker, peer) -> {
             if (broker != self.peer().broker()) {

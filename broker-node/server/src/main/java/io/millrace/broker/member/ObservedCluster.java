@@ -53,15 +53,18 @@ final class ObservedCluster {
         Set<Seat> voters = new HashSet<>();
         Map<Seat, Long> indexes = new HashMap<>();
         long own = 0;
+        String address = "";
         for (ReplicaState.MemberState member : replica.members()) {
             Seat seat = seat(member.seat());
             voters.add(seat);
             indexes.put(seat, member.index());
             if (seat.equals(leader)) {
                 own = member.index();
+                address = member.seat().host() + ":" + member.seat().raftPort();
             }
         }
-        return new Seen.Shard(leader, voters, replica.changing(), replica.firstIndex(), own, indexes);
+        return new Seen.Shard(
+                leader, voters, replica.changing(), replica.firstIndex(), own, indexes, replica.timeMillis(), address);
     }
 
     static Seat seat(RaftVoter voter) {

@@ -80,9 +80,15 @@ public record OwnReplicas(
                     members == null ? List.of() : states(members),
                     members != null && members.isChanging(),
                     members == null ? 0 : members.firstIndex(),
-                    copies.apply(id)));
+                    copies.apply(id),
+                    timeMillis(id)));
         }
         return states;
+    }
+
+    private long timeMillis(int id) {
+        Shard shard = shards.shard(id);
+        return shard == null ? 0 : shard.nowMillis();
     }
 
     private int damagedExtents(int id) {

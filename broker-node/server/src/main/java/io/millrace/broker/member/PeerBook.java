@@ -73,18 +73,24 @@ final class PeerBook {
         all.putAll(learnt);
         for (BrokerEntry entry : image.get().brokers().values()) {
             Peer peer = entry.peer();
-            if (peer == null || entry.state() == BrokerEntry.State.REMOVED) {
+            if (isRemoved(entry.id())) {
                 all.remove(entry.id());
-            } else {
+            } else if (peer != null && entry.state() != BrokerEntry.State.REMOVED) {
                 all.put(entry.id(), peer);
             }
         }
         return all;
     }
 
+    /** A newer report counts too: a broker that was added again while this one was down may lead the metadata by now. */
     boolean isRemoved(int broker) {
-        BrokerEntry entry = image.get().brokers().get(broker);
-        return entry != null && entry.state() == BrokerEntry.State.REMOVED;
+        ClusterImage known = image.get();
+        BrokerAddresses heard = told;
+        BrokerEntry entry = known.brokers().get(broker);
+        return entry != null
+                && entry.state() == BrokerEntry.State.REMOVED
+                && (heard.version() <= known.version()
+                        || heard.brokers().stream().noneMatch(peer -> peer.broker() == broker));
     }
 
     /** Returns the ids of the brokers that were removed from the cluster. */
@@ -106,11 +112,12 @@ final class PeerBook {
                     "This data directory is outdated: broker " + broker
                             + " has since rejoined with another one. Start the broker with an empty data directory.");
         }
-        return entry.state() == BrokerEntry.State.REMOVED
+        return isRemoved(broker)
                 ? Fault.of(
                         ErrorCode.STALE_BROKER,
                         "broker/" + broker,
-                        "Broker " + broker + " was removed from the cluster, and its ID cannot be reused.")
+                        "Broker " + broker
+                                + " was removed from the cluster. To add it again, run: millrace cluster add " + broker)
                 : null;
     }
 }

@@ -4,10 +4,12 @@ import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.peer.StatusCodec;
+import io.millrace.broker.placement.CreationTimeouts;
 import io.millrace.broker.placement.Plan;
 import io.millrace.broker.placement.Reconciler;
 import io.millrace.broker.placement.Seat;
@@ -21,6 +23,7 @@ import io.millrace.internal.v1.CopyReplicaRequest;
 import io.millrace.internal.v1.HandOverRequest;
 import io.millrace.internal.v1.OpenReplicaRequest;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.ReplicaSeat;
 import io.millrace.replication.RaftVoter;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -52,6 +55,9 @@ final class PlacementLoop {
     /** Maximum number of shards that one broker sends or receives at the same time. */
     private static final int MAX_MOVES = 2;
 
+    /** A cluster with a single replica gets this many as soon as it has the brokers. */
+    private static final int DEFAULT_REPLICATION = 3;
+
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long CHANGE_NANOS = TimeUnit.SECONDS.toNanos(50);
     private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -63,6 +69,7 @@ final class PlacementLoop {
     private final LeaderClient brokers;
     private final Executor executor;
     private final LongSupplier nanos;
+    private final CreationTimeouts creations = new CreationTimeouts();
     private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
     private final Map<Integer, String> failures = new ConcurrentHashMap<>();
 
@@ -95,7 +102,6 @@ final class PlacementLoop {
             failures.clear();
             return;
         }
-        placeElsewhere();
         ClusterImage current = image.get();
         if (current.shards().isEmpty()) {
             return;
@@ -107,26 +113,46 @@ final class PlacementLoop {
         for (Step step : plan.steps()) {
             begin(step, current, seats(current, seen));
         }
-    }
-
-    /** Assigns the replicas on brokers that are being drained to other brokers. */
-    private void placeElsewhere() {
-        for (Map.Entry<Integer, List<Integer>> one :
-                Spread.awayFromDraining(image.get()).entrySet()) {
-            try {
-                metadata.brokers().place(one.getKey(), one.getValue());
-                LOG.info("Assigned shard {} to brokers {}", one.getKey(), one.getValue());
-            } catch (FaultException e) {
-                LOG.info("Failed to reassign shard {}; will retry: {}", one.getKey(), e.getMessage());
-                return;
+        try {
+            place(Spread.awayFromDraining(image.get()));
+            resize(image.get(), seen.keySet());
+            for (int shard : creations.expired(image.get(), nanos.getAsLong())) {
+                metadata.scale().removeShard(shard);
+                LOG.warn(
+                        "Removed the new shard {}, because it was not ready after {} minutes",
+                        shard,
+                        CreationTimeouts.TIMEOUT.toMinutes());
             }
+        } catch (FaultException e) {
+            LOG.info("Failed to change the placement of replicas; will retry: {}", e.getMessage());
         }
     }
 
-    /**
-     * Returns the Raft address of each replica: from Raft for members, from the broker's registration for future
-     * members.
-     */
+    /** Gives each shard the number of replicas that the cluster is to have. */
+    private void resize(ClusterImage current, Set<Integer> responding) {
+        // A formerly standalone broker has no address until it has registered again.
+        if (current.formats() < Formats.THIRD
+                || current.brokers().values().stream().anyMatch(broker -> broker.peer() == null)) {
+            return;
+        }
+        int stored = current.layout().replication();
+        if (stored >= DEFAULT_REPLICATION) {
+            place(Spread.resized(current, stored, responding));
+        } else if (current.replication() == 1
+                && !Spread.resized(current, DEFAULT_REPLICATION, responding).isEmpty()) {
+            place(Spread.resized(
+                    metadata.scale().setReplication(DEFAULT_REPLICATION), DEFAULT_REPLICATION, responding));
+        }
+    }
+
+    private void place(Map<Integer, List<Integer>> placement) {
+        placement.forEach((shard, replicas) -> {
+            metadata.brokers().place(shard, replicas);
+            LOG.info("Assigned shard {} to brokers {}", shard, replicas);
+        });
+    }
+
+    /** Returns the Raft address of each replica: from its broker's registration if that responds, else from Raft. */
     private static Map<Seat, RaftVoter> seats(ClusterImage image, Map<Integer, BrokerStatus> seen) {
         Map<Seat, RaftVoter> seats = new HashMap<>();
         seen.forEach((broker, status) -> {
@@ -142,7 +168,8 @@ final class PlacementLoop {
         });
         for (BrokerStatus status : seen.values()) {
             for (ReplicaState replica : status.replicas()) {
-                replica.members().forEach(member -> seats.put(ObservedCluster.seat(member.seat()), member.seat()));
+                replica.members()
+                        .forEach(member -> seats.putIfAbsent(ObservedCluster.seat(member.seat()), member.seat()));
             }
         }
         return seats;
@@ -182,6 +209,27 @@ final class PlacementLoop {
     private void run(Step step, ClusterImage current, Map<Seat, RaftVoter> seats) {
         if (step instanceof Step.Open open) {
             open(open.shard(), open.seat(), 0, current);
+        } else if (step instanceof Step.Bootstrap bootstrap) {
+            OpenReplicaRequest request = OpenReplicaRequest.newBuilder()
+                    .setShard(bootstrap.shard())
+                    .setBootstrap(true)
+                    .setMetadataVersion(current.version())
+                    .build();
+            brokers.callBroker(
+                    bootstrap.seat().broker(), PeerServiceGrpc.getOpenReplicaMethod(), request, after(OPEN_NANOS));
+        } else if (step instanceof Step.Activate) {
+            metadata.scale().activateShard(step.shard());
+        } else if (step instanceof Step.UpdateAddress update) {
+            ReplicaSeat leader =
+                    StatusCodec.seat(voters(Set.of(update.leader()), seats).get(0));
+            ChangeMembersRequest request = ChangeMembersRequest.newBuilder()
+                    .setShard(update.shard())
+                    .addFrom(leader)
+                    .addTo(leader)
+                    .setPurge(true)
+                    .build();
+            brokers.callBroker(
+                    update.leader().broker(), PeerServiceGrpc.getChangeMembersMethod(), request, after(CHANGE_NANOS));
         } else if (step instanceof Step.Refill refill) {
             // A majority confirms the members. The damaged replica is not among them, and cannot become one while it is
             // out of use.

@@ -6,6 +6,7 @@ import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.peer.StatusCodec;
 import io.millrace.common.Faults;
 import io.millrace.internal.v1.ChangeMembersRequest;
@@ -50,7 +51,10 @@ record ReplicaCalls(
     private OpenReplicaResponse open(OpenReplicaRequest request, long deadlineNanos) {
         int shard = request.getShard();
         checkPlacement(shard, true, request.getMetadataVersion(), deadlineNanos);
-        if (request.getDamage() == 0) {
+        if (request.getBootstrap()) {
+            checkIsFounder(shard);
+            own.shards().create(shard, PeerBook.voter(self));
+        } else if (request.getDamage() == 0) {
             own.shards().add(shard);
         } else {
             copies.without(shard, deadlineNanos, () -> own.shards().refill(shard, request.getDamage()));
@@ -58,11 +62,23 @@ record ReplicaCalls(
         return OpenReplicaResponse.getDefaultInstance();
     }
 
+    private void checkIsFounder(int shard) {
+        ShardEntry entry = view.image().shards().get(shard);
+        if (entry == null || !new ShardEntry.Founder(self.broker(), self.incarnation()).equals(entry.founder())) {
+            throw Faults.unavailable(
+                    "shard/" + shard,
+                    "Broker " + self.broker()
+                            + " cannot create the shard: it exists already, or is assigned to another data directory.");
+        }
+    }
+
     /** Closes a replica and deletes its files. */
     private CloseReplicaResponse close(CloseReplicaRequest request, long deadlineNanos) {
         int shard = request.getShard();
-        checkPlacement(shard, false, request.getMetadataVersion(), deadlineNanos);
-        checkIsNoMember(shard);
+        if (!ShardChanges.wasRemoved(view.image(), shard)) {
+            checkPlacement(shard, false, request.getMetadataVersion(), deadlineNanos);
+            checkIsNoMember(shard);
+        }
         copies.without(shard, deadlineNanos, () -> own.shards().delete(shard));
         return CloseReplicaResponse.getDefaultInstance();
     }
@@ -80,6 +96,9 @@ record ReplicaCalls(
                 request.getFromList().stream().map(StatusCodec::voter).toList();
         List<RaftVoter> to =
                 request.getToList().stream().map(StatusCodec::voter).toList();
+        if (request.getPurge() && shard != ShardEntry.METADATA_SHARD) {
+            own.shards().required(shard).files().purge();
+        }
         await(own.shards().raft().reconfigure(shard, from, to, millisUntil(deadlineNanos)), shard, deadlineNanos);
         return ChangeMembersResponse.getDefaultInstance();
     }

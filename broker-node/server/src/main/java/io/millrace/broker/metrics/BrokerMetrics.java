@@ -10,12 +10,15 @@ import io.millrace.broker.forward.ForwardedTraffic;
 import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
+import io.millrace.broker.lifecycle.Changes;
 import io.millrace.broker.login.AuditLines;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.member.Membership;
 import io.millrace.broker.member.OwnReplicas;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.net.ConnectionBudget;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
@@ -30,8 +33,12 @@ import io.millrace.storage.index.IndexMemory;
 import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /** Registers the metrics of a broker's parts. */
 public final class BrokerMetrics {
@@ -232,7 +239,8 @@ public final class BrokerMetrics {
         metrics.counter("millrace.forwarded.bytes", "Bytes of forwarded requests and their responses", traffic::bytes);
     }
 
-    public static void members(Metrics metrics, Membership joined, OpenShards shards) {
+    public static void members(
+            Metrics metrics, Membership joined, OpenShards shards, Changes changes, Supplier<ClusterImage> image) {
         metrics.counter(
                 "millrace.elections",
                 "Leader elections observed by this broker, across all shards",
@@ -254,11 +262,19 @@ public final class BrokerMetrics {
                 "millrace.payload.pulled.bytes",
                 "Bytes of record data sent to other brokers on request, since the broker started",
                 () -> joined.payloads(PeerStats::servedBytes));
-        shards.ids()
-                .forEach(id -> metrics.shardGauge(
+        Set<Integer> registered = ConcurrentHashMap.newKeySet();
+        IntConsumer register = id -> {
+            if (registered.add(id)) {
+                metrics.shardGauge(
                         "millrace.shard.leader",
                         "ID of the shard's leader as known to this broker; -1 if unknown",
                         id,
-                        () -> joined.leaders().broker(id)));
+                        () -> ShardChanges.wasRemoved(image.get(), id)
+                                ? Double.NaN
+                                : joined.leaders().broker(id));
+            }
+        };
+        changes.onLeadership((id, leadership) -> register.accept(id));
+        shards.ids().forEach(register::accept);
     }
 }

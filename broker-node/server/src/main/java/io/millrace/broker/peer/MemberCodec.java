@@ -27,6 +27,7 @@ final class MemberCodec {
                 .setPayloadPort(peer.payloadPort())
                 .setDataShards(member.dataShards())
                 .setFormats(member.formats())
+                .setHasData(member.hasData())
                 .setSecurity(encode(member.security()));
         UUID wanted = member.wantedCluster();
         if (wanted != null) {
@@ -86,7 +87,8 @@ final class MemberCodec {
                 wire.getDataShards(),
                 Math.max(Formats.FIRST, wire.getFormats()),
                 decode(wire.getSecurity()),
-                wire.hasFormed() ? decode(wire.getFormed()) : null);
+                wire.hasFormed() ? decode(wire.getFormed()) : null,
+                wire.getHasData());
     }
 
     private static io.millrace.internal.v1.SecurityLevel encode(@Nullable SecurityLevel level) {

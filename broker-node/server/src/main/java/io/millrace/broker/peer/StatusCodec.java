@@ -43,6 +43,7 @@ public final class StatusCodec {
                     .setFirstIndex(state.firstIndex())
                     .setCopying(state.copy().copying())
                     .setCopyFailure(state.copy().failure())
+                    .setTimeMillis(state.timeMillis())
                     .setDamage(state.damage());
             state.members()
                     .forEach(member -> replica.addMembers(PeerProgress.newBuilder()
@@ -88,7 +89,8 @@ public final class StatusCodec {
                         .toList(),
                 wire.getChanging(),
                 wire.getFirstIndex(),
-                new CopyState(wire.getCopying(), wire.getCopyFailure()));
+                new CopyState(wire.getCopying(), wire.getCopyFailure()),
+                wire.getTimeMillis());
     }
 
     public static ReplicaSeat seat(RaftVoter seat) {

@@ -202,7 +202,7 @@ final class ClusterMember implements ClusterRole {
         // that joined after the cluster was formed.
         member.metadataAdvanced();
         member.start(checks, core.appends().space()::isFull);
-        BrokerMetrics.members(host.metrics(), membership, own.shards());
+        BrokerMetrics.members(host.metrics(), membership, own.shards(), host.changes(), host.view()::image);
         return new Running(member, core.metadata(), forwarding, parts);
     }
 

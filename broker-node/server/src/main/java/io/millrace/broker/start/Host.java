@@ -8,7 +8,10 @@ import io.millrace.broker.host.Opening;
 import io.millrace.broker.lifecycle.Changes;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.member.SecurityChoice;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicRetention;
+import io.millrace.broker.metadata.replica.MetadataMachine;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metrics.BrokerMetrics;
@@ -23,7 +26,11 @@ import io.millrace.broker.process.Environment;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.storage.PartitionIndex;
+import io.millrace.storage.StorageException;
+import io.millrace.storage.index.PartitionIndexes;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -113,7 +120,7 @@ public record Host(
                 environment.random());
     }
 
-    /** A data directory belongs either to a standalone broker or to a cluster member, and that never changes. */
+    /** A standalone broker can become the first member of a cluster, but a member never becomes standalone. */
     private static void checkMode(DataDirectory directory, boolean isStandalone) {
         if (directory.formation() != null && isStandalone) {
             throw Faults.failed(
@@ -123,12 +130,30 @@ public record Host(
                             + directory.identity().clusterId()
                             + ", but cluster.seeds is empty. Set cluster.seeds.");
         }
-        if (directory.formation() == null && directory.hadShards() && !isStandalone) {
+        if (directory.isStandalone() && !isStandalone && storedFormats(directory) < Formats.THIRD) {
             throw Faults.failed(
                     ErrorCode.WRONG_CLUSTER,
                     directory.root().toString(),
-                    "The data directory belongs to a standalone broker, which cannot become a member of a cluster."
-                            + " Remove cluster.seeds, or choose an empty directory (--data).");
+                    "The data directory belongs to a standalone broker that has not stored formats 3, which it needs to"
+                            + " become a cluster. Start it without cluster.seeds, run `millrace cluster finalize`, and stop it"
+                            + " gracefully. Then set cluster.seeds again.");
+        }
+    }
+
+    /** Returns the formats as of the last flush of the metadata's index. */
+    private static int storedFormats(DataDirectory directory) {
+        Path index = DataDirectory.ShardPaths.of(directory.root(), ShardEntry.METADATA_SHARD)
+                .index();
+        try (PartitionIndex.View view = PartitionIndexes.inspect(index)) {
+            return MetadataMachine.image(view).formats();
+        } catch (StorageException e) {
+            throw Faults.failed(
+                    e.kind() == StorageException.Kind.NEWER_FORMAT
+                            ? ErrorCode.NEWER_FORMAT
+                            : ErrorCode.DAMAGED_DIRECTORY,
+                    index.toString(),
+                    "Cannot read the metadata: " + e.getMessage() + ". Check the directory with `millrace inspect`.",
+                    e);
         }
     }
 

@@ -50,7 +50,8 @@ class PeerClientTest {
                 1,
                 1,
                 SecurityLevel.OPEN,
-                new Formation(new UUID(1, 2), 1, List.of(me), 1, SecurityLevel.OPEN));
+                new Formation(new UUID(1, 2), 1, List.of(me), 1, SecurityLevel.OPEN),
+                false);
     }
 
     private static Peer peer(int broker, int port) {

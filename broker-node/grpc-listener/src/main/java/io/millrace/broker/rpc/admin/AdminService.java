@@ -70,6 +70,8 @@ import io.millrace.v1.PartitionRetention;
 import io.millrace.v1.ReadHistoryRequest;
 import io.millrace.v1.ReadHistoryResponse;
 import io.millrace.v1.ReplicaDescription;
+import io.millrace.v1.SetReplicationRequest;
+import io.millrace.v1.SetReplicationResponse;
 import io.millrace.v1.ShardDescription;
 import io.millrace.v1.ShardMove;
 import io.millrace.v1.TopicDescription;
@@ -431,6 +433,17 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             List<Move> moves = change(request);
             ChangeBrokerResponse.Builder response = ChangeBrokerResponse.newBuilder();
             moves.forEach(move -> response.addMoves(description(move)));
+            return response.build();
+        });
+    }
+
+    @Override
+    public void setReplication(SetReplicationRequest request, StreamObserver<SetReplicationResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            SetReplicationResponse.Builder response = SetReplicationResponse.newBuilder();
+            brokerChanges
+                    .setReplication(Callers.current(), request.getReplication())
+                    .forEach(move -> response.addMoves(description(move)));
             return response.build();
         });
     }

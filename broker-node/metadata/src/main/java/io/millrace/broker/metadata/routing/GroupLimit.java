@@ -8,6 +8,8 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.row.GroupRow;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +18,7 @@ import java.util.function.Predicate;
 
 /**
  * Limits the number of groups that clients can create. The leader of a home shard checks the limit before it creates a
- * group. Each data shard has an equal share of {@code limits.groups}, because the names of groups are spread evenly. A
+ * group. The share of a shard in {@code limits.groups} follows its slots, over which names are spread evenly. A
  * long name counts as several groups, so the limit also bounds the memory of a list of all groups. Thread safe.
  */
 public final class GroupLimit {
@@ -53,14 +55,15 @@ public final class GroupLimit {
      * Counts a group that is about to be created. May block for some seconds.
      *
      * @param home its home shard, which this broker leads
-     * @param dataShards of the cluster
+     * @param slots the shard of each coordination slot
      * @throws FaultException INVALID_REQUEST: there are too many groups; OVERLOADED: unused ones are being deleted
      */
-    void take(int shard, Shard home, String name, int dataShards) {
+    void take(int shard, Shard home, String name, List<Integer> slots) {
         if (home.groups().get(name) != null) {
             return; // a retried request
         }
-        long share = Math.max(1, ((long) most + dataShards - 1) / Math.max(1, dataShards));
+        long share = Math.max(
+                1, ((long) most * Collections.frequency(slots, shard) + slots.size() - 1) / Math.max(1, slots.size()));
         while (!admit(shard, home, weight(name), share)) {
             if (weight(name) > share || !reclaim.test(home)) {
                 throw Faults.failed(
