@@ -22,6 +22,7 @@ final class Failures {
             case FENCED, PRODUCER_FENCED -> new FencedException(fault, cause);
             case OUT_OF_ORDER_SEQUENCE, SESSION_EXPIRED -> new ProducerSessionException(fault, cause);
             case EXPECTED_OFFSET_MISMATCH -> new ConflictException(fault, cause);
+            case TRANSACTION_ABORTED -> new TransactionAbortedException(fault, cause);
             case NOT_LEADER -> new NotLeaderException(fault, cause);
             case POSITION_NOT_READY,
                     SHARD_UNAVAILABLE,

@@ -21,7 +21,8 @@ public abstract sealed class MillraceException extends RuntimeException
                 NotLeaderException,
                 OffsetOutOfRangeException,
                 ProducerSessionException,
-                RetriableException {
+                RetriableException,
+                TransactionAbortedException {
     private static final long serialVersionUID = 1L;
 
     private final ErrorCode code;

@@ -99,11 +99,13 @@ public enum ErrorCode {
     UNKNOWN_EXCHANGE(87, Retry.NEVER, "The exchange does not exist."),
     UNKNOWN_CONNECTION(88, Retry.NEVER, "The client connection does not exist, or the user may not see it."),
 
-    UNKNOWN_TRANSACTION(100, Retry.NEVER, "The transactional id does not exist, or has expired."),
+    UNKNOWN_TRANSACTION(100, Retry.NEVER, "The transactional ID does not exist, or has expired."),
     TRANSACTION_NOT_READY(101, Retry.SAME, "An earlier transaction must end before the request can succeed."),
     INVALID_TRANSACTION_STATE(102, Retry.NEVER, "The state of the transaction does not allow the request."),
     TRANSACTION_LIMIT_EXCEEDED(
-            103, Retry.NEVER, "The transaction is too large, or there are too many transactional ids.");
+            103, Retry.NEVER, "The transaction is too large, or there are too many transactional IDs."),
+    TRANSACTION_ABORTED(
+            104, Retry.NEVER, "The transaction was aborted, and nothing of it was committed. Run it again.");
 
     /** Where to retry a failed request. */
     public enum Retry {

@@ -58,4 +58,16 @@ public final class Batches implements Iterable<Batches.Batch> {
         BatchHeader.writeMaxTimestamp(batch, 0, timestampMillis);
         return batch;
     }
+
+    /** Returns a copy of a batch without a producer as part of a transaction. It has no sequence. */
+    public static ByteBuffer inTransaction(ByteBuffer plain, long producerId, short epoch) {
+        ByteBuffer batch =
+                ByteBuffer.allocate(plain.remaining()).put(plain.duplicate()).flip();
+        BatchHeader header = BatchHeader.read(batch, 0);
+        BatchLayout.putShort(batch, BatchLayout.ATTRIBUTES, (short) (header.attributes() | BatchLayout.TRANSACTIONAL));
+        BatchLayout.putLong(batch, BatchLayout.PRODUCER_ID, producerId);
+        BatchLayout.putShort(batch, BatchLayout.PRODUCER_EPOCH, epoch);
+        BatchHeader.writeMaxTimestamp(batch, 0, header.maxTimestamp()); // also writes the CRC
+        return batch;
+    }
 }

@@ -22,6 +22,7 @@ import io.millrace.v1.CreateNamespaceRequest;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.ExchangeInfo;
 import io.millrace.v1.FetchResult;
+import io.millrace.v1.InitTransactionsRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.VerifyReplicasRequest;
@@ -62,6 +63,7 @@ class DescriptorTest {
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),
+                        InitTransactionsRequest.getDescriptor(),
                         ExchangeInfo.getDescriptor(),
                         QueueCommand.getDescriptor(),
                         ConnectionsRequest.getDescriptor(),

@@ -26,6 +26,7 @@ import io.millrace.v1.DescribeTopicRequest;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchRequest;
+import io.millrace.v1.InitTransactionsRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.NamespaceServiceGrpc;
 import io.millrace.v1.ProduceRequest;
@@ -67,6 +68,7 @@ final class RightsTest {
             "ListGroups",
             "ListQueues",
             "ListNamespaces",
+            "ListTransactions",
             "Login",
             "Logout",
             "WhoAmI",
@@ -121,6 +123,11 @@ final class RightsTest {
         all.put("PostponeMessage", "{queue: 'NAME', cancel: true}");
         all.put("ExplainQueue", "{queue: 'NAME'}");
         all.put("Work", "{hello: {queue: 'NAME', session_id: " + ID + "}}");
+        all.put("InitTransactions", "{transactional_id: 'NAME'}");
+        all.put("WriteTransaction", "{transactional_id: 'NAME'}");
+        all.put("EndTransaction", "{transactional_id: 'NAME'}");
+        all.put("DescribeTransaction", "{transactional_id: 'NAME'}");
+        all.put("AbortTransaction", "{transactional_id: 'NAME'}");
         all.put("CreateNamespace", "{name: 'NAME'}");
         all.put("DeleteNamespace", "{name: 'NAME'}");
         all.put("CreateUser", "{name: 'NAME'}");
@@ -167,6 +174,7 @@ final class RightsTest {
                         FetchRequest.getDescriptor(),
                         ClaimRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),
+                        InitTransactionsRequest.getDescriptor(),
                         ProduceRequest.getDescriptor(),
                         CreateQueueRequest.getDescriptor())
                 .flatMap(message -> message.getFile().getServices().stream())

@@ -70,6 +70,7 @@ class ArchitectureTest {
             "GroupInspector",
             "History",
             "JointRecords",
+            "NativeTransactions",
             "ParkedKeys",
             "PlainRecords",
             "Positions",

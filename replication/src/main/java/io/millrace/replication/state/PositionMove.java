@@ -19,4 +19,9 @@ public record PositionMove(
         int leaderEpoch,
         String metadata) {
     public static final long ANYWHERE = -1;
+
+    /** Returns the command of a commit that was checked before its proposal. */
+    public ShardCommand.CommitPosition checked(int handle) {
+        return new ShardCommand.CommitPosition(handle, group, ownerEpoch, position, leaderEpoch, metadata, true);
+    }
 }

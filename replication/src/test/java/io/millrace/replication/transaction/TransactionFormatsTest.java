@@ -14,6 +14,9 @@ import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.queue.PendingAcks;
+import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueCommands;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
@@ -70,6 +73,12 @@ class TransactionFormatsTest {
                     (key, value) ->
                             lines.add(family.columnFamily() + " " + HEX.formatHex(key) + " " + HEX.formatHex(value)));
         }
+        Rows acks = pendingAcks();
+        acks.scan(
+                Family.QUEUE,
+                new byte[0],
+                new byte[] {-1},
+                (key, value) -> lines.add(("acks " + HEX.formatHex(key) + " " + HEX.formatHex(value)).strip()));
         if (Boolean.getBoolean("millrace.rewrite")) {
             Files.write(GOLDEN, lines);
         }
@@ -100,6 +109,15 @@ class TransactionFormatsTest {
         byte[] bytes = HeaderCodec.encode(header);
         assertThat(HeaderCodec.decode(bytes)).isEqualTo(header);
         return bytes;
+    }
+
+    private static Rows pendingAcks() {
+        Rows rows = new MemoryRows();
+        QueueCommands.apply(1, GROUP, new QueueChange.Attach(true), 0, 9, 1, rows);
+        QueueCommands.apply(1, GROUP, new QueueChange.Lease(9, List.of(), List.of(), List.of()), 0, 9, 1, rows);
+        assertThat(new PendingAcks(rows, 1, GROUP, 7, 9, 2).add(List.of(new PendingAcks.Ack(4, 1))))
+                .isNull();
+        return rows;
     }
 
     private static Rows rows() {

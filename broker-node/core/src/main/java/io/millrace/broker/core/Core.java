@@ -18,6 +18,7 @@ import io.millrace.broker.produce.Appends;
 import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.queue.admin.QueueCore;
+import io.millrace.broker.transaction.NativeTransactions;
 import io.millrace.broker.transaction.TransactionCoordinator;
 import io.millrace.broker.verify.Verification;
 
@@ -36,6 +37,7 @@ public record Core(
         GroupCore groups,
         QueueCore queues,
         TransactionCoordinator transactions,
+        NativeTransactions nativeTransactions,
         Admission admission,
         Verification verification,
         Erasures erasures,

@@ -17,6 +17,7 @@ import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
 import io.millrace.record.BatchValidator;
 import io.millrace.record.BatchValidator.Timestamps;
+import io.millrace.record.Batches;
 import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
@@ -27,6 +28,7 @@ import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.transaction.ProducerEpoch;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.List;
@@ -162,6 +164,20 @@ public record Appends(
         return result;
     }
 
+    /** As {@link #append(Received, long)}, for a batch without a producer, in a transaction that has its partition. */
+    public CompletableFuture<Appended> appendInTransaction(
+            Received received, TransactionTag transaction, ProducerEpoch producer, long deadlineNanos) {
+        try {
+            checkAcceptsTransactions(topics.effectiveConfig(received.place().topic()));
+            ByteBuffer batch =
+                    Batches.inTransaction(checked(received).bytes(), producer.producerId(), producer.epoch());
+            return writer(received, deadlineNanos)
+                    .apply(new NewBatch(received.place().id(), batch, NewBatch.ANY_END).in(transaction));
+        } catch (FaultException | InvalidBatchException e) {
+            return CompletableFuture.failedFuture(refusal(e, received));
+        }
+    }
+
     private static CompletableFuture<NewBatch> tagged(
             CompletableFuture<NewBatch> batch, @Nullable CompletableFuture<TransactionTag> transaction) {
         return transaction == null ? batch : batch.thenCombine(transaction, NewBatch::in);
@@ -292,13 +308,19 @@ public record Appends(
                             ? "The request has a transactional id, but the batch is not transactional"
                             : "The batch is transactional, but the request has no transactional id");
         }
-        if (isInTransaction && config.idWindowMillis() != 0) {
+        if (isInTransaction) {
+            checkAcceptsTransactions(config);
+        }
+        return header;
+    }
+
+    private static void checkAcceptsTransactions(TopicConfig config) {
+        if (config.idWindowMillis() != 0) {
             throw new InvalidBatchException(
                     ErrorCode.INVALID_BATCH,
                     "A topic that deduplicates by message id accepts no transactions, because an aborted record would"
                             + " suppress its retry. Use another topic");
         }
-        return header;
     }
 
     /** Validates the records, and gives the header the timestamp that searches by time rely on. */

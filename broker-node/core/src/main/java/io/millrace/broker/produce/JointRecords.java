@@ -107,7 +107,7 @@ public record JointRecords(
 
     private PlainBatch batch(Place place, List<Plain> records, List<Integer> indexes) {
         int maxBytes = topics.effectiveConfig(place.topic()).maxBatchBytes();
-        PlainBatch batch = new PlainBatch(place, maxBytes, wallClock.millis());
+        PlainBatch batch = new PlainBatch(place.topic(), place.id().number(), maxBytes, wallClock.millis());
         for (int index : indexes) {
             Plain record = records.get(index);
             Fault fault = batch.fault(record);

@@ -1,7 +1,7 @@
 package io.millrace.broker.produce;
 
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
-import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.produce.PlainRecords.Placed;
 import io.millrace.broker.produce.PlainRecords.Plain;
 import io.millrace.error.ErrorCode;
@@ -17,15 +17,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds one batch from single records. Used by one thread. */
 final class PlainBatch {
-    private final Place place;
+    private final int partition;
+    private final String resource;
     private final int maxBytes;
     private final long nowMillis;
     private final BatchBuilder builder = new BatchBuilder(1024);
     private final List<Integer> indexes = new ArrayList<>();
 
     /** @param nowMillis the timestamp of records without one */
-    PlainBatch(Place place, int maxBytes, long nowMillis) {
-        this.place = place;
+    PlainBatch(Topic topic, int partition, int maxBytes, long nowMillis) {
+        this.partition = partition;
+        this.resource = Topic.resource(topic.name(), partition);
         this.maxBytes = maxBytes;
         this.nowMillis = nowMillis;
     }
@@ -36,9 +38,7 @@ final class PlainBatch {
         Long timestamp = record.timestampMillis();
         if (timestamp != null && timestamp < 0) {
             return Fault.of(
-                    ErrorCode.INVALID_REQUEST,
-                    place.resource(),
-                    "The timestamp must not be negative: " + timestamp + ".");
+                    ErrorCode.INVALID_REQUEST, resource, "The timestamp must not be negative: " + timestamp + ".");
         }
         long bytes = BatchHeader.SIZE + bytes(record);
         return bytes <= maxBytes ? null : tooLarge("The record needs a batch of " + bytes, bytes);
@@ -60,7 +60,7 @@ final class PlainBatch {
     private Fault tooLarge(String what, long bytes) {
         return Fault.of(
                 ErrorCode.BATCH_TOO_LARGE,
-                place.resource(),
+                resource,
                 what + " bytes; the topic allows " + maxBytes + " (max.batch.bytes).",
                 new Fault.LimitHit(TopicConfig.MAX_BATCH_BYTES, maxBytes, bytes));
     }
@@ -83,8 +83,12 @@ final class PlainBatch {
         return indexes.isEmpty();
     }
 
-    Place place() {
-        return place;
+    int partition() {
+        return partition;
+    }
+
+    String resource() {
+        return resource;
     }
 
     /** Returns the indexes of the batch's records in the request. */
@@ -97,7 +101,7 @@ final class PlainBatch {
         for (int i = 0; i < indexes.size(); i++) {
             Long first = appended.repeated().get(i);
             placed[indexes.get(i)] = new Placed(
-                    place.id().number(),
+                    partition,
                     first == null ? appended.baseOffset() + i : first,
                     appended.duplicate() || first != null,
                     null);

@@ -12,9 +12,14 @@ import io.millrace.error.FaultException;
 import io.millrace.record.RecordHeader;
 import io.millrace.replication.Appended;
 import io.millrace.replication.state.NewBatch;
+import io.millrace.replication.state.PartitionId;
+import java.nio.ByteBuffer;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -147,6 +152,37 @@ public final class PlainRecords {
         return numbered == null ? turn.getAndIncrement() : numbered.sequence();
     }
 
+    /**
+     * Builds the batches of records for any leader, and throws the first fault.
+     *
+     * @param anyTurn selects the partition of records without a key
+     */
+    public Map<PartitionId, List<ByteBuffer>> encode(
+            Caller caller, String topicName, List<Plain> records, int anyTurn) {
+        caller.requireTopic(Operation.WRITE, topicName);
+        Topic topic = partitions.topic(caller, topicName);
+        RecordRouter router = new RecordRouter(topic);
+        int maxBytes = topics.effectiveConfig(topic).maxBatchBytes();
+        Map<PartitionId, Deque<PlainBatch>> batches = new HashMap<>();
+        for (int i = 0; i < records.size(); i++) {
+            Plain record = records.get(i);
+            int number = router.partition(record, anyTurn);
+            Deque<PlainBatch> own = batches.computeIfAbsent(Partitions.idOf(topic, number), any -> new ArrayDeque<>());
+            if (own.isEmpty() || !own.getLast().hasRoom(record)) {
+                own.add(new PlainBatch(topic, number, maxBytes, wallClock.millis()));
+            }
+            Fault fault = own.getLast().fault(record);
+            if (fault != null) {
+                throw fault.asException();
+            }
+            own.getLast().add(i, record);
+        }
+        Map<PartitionId, List<ByteBuffer>> built = new HashMap<>();
+        batches.forEach((id, own) ->
+                built.put(id, own.stream().map(batch -> batch.build(null)).toList()));
+        return built;
+    }
+
     /** The records of one call. Used by one thread at a time. */
     private final class Call {
         private final Topic topic;
@@ -210,30 +246,31 @@ public final class PlainRecords {
                                         placed[left] = Placed.refused(place.id().number(), full));
                         break;
                     }
-                    sent.add(flush(batch));
+                    sent.add(flush(place, batch));
                     batch = newBatch(place);
                 }
                 batch.add(index, record);
             }
             if (!batch.isEmpty()) {
-                sent.add(flush(batch));
+                sent.add(flush(place, batch));
             }
         }
 
         private PlainBatch newBatch(Place place) {
-            return new PlainBatch(place, topics.effectiveConfig(topic).maxBatchBytes(), wallClock.millis());
+            return new PlainBatch(
+                    topic, place.id().number(), topics.effectiveConfig(topic).maxBatchBytes(), wallClock.millis());
         }
 
-        private Sent flush(PlainBatch batch) {
-            Appends.Received received = new Appends.Received(batch.place(), batch.build(numbered), NewBatch.ANY_END);
+        private Sent flush(Place place, PlainBatch batch) {
+            Appends.Received received = new Appends.Received(place, batch.build(numbered), NewBatch.ANY_END);
             return new Sent(batch, appends.append(received, deadlineNanos));
         }
 
         private void settle(Sent sent) {
             PlainBatch batch = sent.batch();
-            int partition = batch.place().id().number();
+            int partition = batch.partition();
             try {
-                Appended appended = Waiting.await(sent.appended(), batch.place().resource(), deadlineNanos, nanos);
+                Appended appended = Waiting.await(sent.appended(), batch.resource(), deadlineNanos, nanos);
                 batch.place(appended, placed);
             } catch (FaultException e) {
                 batch.indexes().forEach(index -> placed[index] = Placed.refused(partition, e.fault()));

@@ -2,6 +2,7 @@ package io.millrace.broker.queue;
 
 import io.millrace.broker.queue.state.Job;
 import io.millrace.broker.queue.worker.Worker;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** The exclusive right of a worker to a record until a deadline. Used on the queues' thread. */
@@ -11,6 +12,7 @@ final class Lease {
     private @Nullable Worker holder;
     private long endNanos;
     private int underWay;
+    private OptionalLong heldUntilNanos = OptionalLong.empty();
 
     /** @param holder null: another leader granted the lease, and the worker is not known */
     Lease(Job job, @Nullable Worker holder, int attempt, long endNanos) {
@@ -44,8 +46,19 @@ final class Lease {
         holder = null;
     }
 
+    /** Keeps the lease until a time at least, even without its worker. */
+    void holdUntil(long nanos) {
+        heldUntilNanos = OptionalLong.of(nanos);
+    }
+
     /** Returns when the lease expires if the worker does not settle or extend it. */
     long endNanos() {
+        long end = endForHolderNanos();
+        long held = heldUntilNanos.orElse(end);
+        return held - end > 0 ? held : end;
+    }
+
+    private long endForHolderNanos() {
         Worker known = holder;
         if (known == null || known.isConnected()) {
             return endNanos;

@@ -37,6 +37,9 @@ record LeaseEnds(
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** The pause between attempts to end a lease that an open transaction keeps. */
+    private static final long TRANSACTION_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     /**
      * Settles messages for a worker.
      *
@@ -163,6 +166,8 @@ record LeaseEnds(
         if (record.state() == State.LEASED) {
             if (outcome.verdict() == Verdict.DONE && by != null) {
                 known.leases().extend(lease, by, queue.nanos() + queue.leaseNanos());
+            } else if (outcome.verdict() == Verdict.IN_TRANSACTION) {
+                lease.holdUntil(queue.nanos() + TRANSACTION_NANOS);
             }
             return;
         }

@@ -83,6 +83,12 @@ final class Settlements {
 
     /** @param resource the partition */
     static Settled answer(Settling wanted, Outcome outcome, String resource) {
+        if (outcome.verdict() == Verdict.IN_TRANSACTION) {
+            return Settled.failed(Fault.of(
+                    ErrorCode.TRANSACTION_NOT_READY,
+                    resource,
+                    "An open transaction has acked the message. Try again when it has ended."));
+        }
         if (outcome.verdict() != Verdict.LEASE_EXPIRED) {
             return new Settled(null, outcome.verdict() == Verdict.ALREADY, outcome.record());
         }

@@ -21,6 +21,7 @@ import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.transaction.Participation;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.TransactionCommand;
+import io.millrace.replication.state.transaction.TransactionCommand.AbortTransaction;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants.Mode;
 import io.millrace.replication.state.transaction.TransactionCommand.InitTransactions;
@@ -195,6 +196,28 @@ public final class TransactionCoordinator {
         });
     }
 
+    /** Aborts the open transaction of an ID for an operator. This broker must lead the ID's home shard. Reads the disk. */
+    public CompletableFuture<Boolean> abort(Caller caller, String id) {
+        return checked(caller, id, name -> {
+            Shard home = home(name);
+            return caller.change(Operation.WRITE, Resource.transaction(id))
+                    .with("abort")
+                    .start(() -> {
+                        long number = TransactionInspector.find(home, name)
+                                .transaction()
+                                .last()
+                                .number();
+                        return calls.bumping(home, spare -> new AbortTransaction(name.key(), number, spare))
+                                .thenCompose(decided -> completion.complete(home, decided));
+                    });
+        });
+    }
+
+    /** Throws unless the caller may use an ID, and this broker leads its home shard. */
+    void checkCoordinates(Caller caller, String id) {
+        var unused = home(qualify(caller, Operation.WRITE, id));
+    }
+
     private Shard home(QualifiedName name) {
         return partitions.shard(partitions.home(name));
     }
@@ -218,7 +241,7 @@ public final class TransactionCoordinator {
                 || GroupName.fault(name) != null) {
             throw Faults.invalid(
                     "",
-                    "A transactional id must have 1 to " + TransactionCommand.MAX_ID_BYTES
+                    "A transactional ID must have 1 to " + TransactionCommand.MAX_ID_BYTES
                             + " bytes in UTF-8 and no control characters.");
         }
         return name;

@@ -13,9 +13,12 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.transaction.Participant;
 import io.millrace.replication.state.transaction.Transaction;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -41,13 +44,22 @@ public record TransactionInspector(Partitions partitions) {
     public Description describe(Caller caller, String id) {
         QualifiedName name = TransactionCoordinator.qualify(caller, Operation.DESCRIBE, id);
         Shard home = partitions.shard(partitions.home(name));
+        TransactionReads.Described found = find(home, name);
+        return describe(caller, home, found);
+    }
+
+    static TransactionReads.Described find(Shard home, QualifiedName name) {
         TransactionReads.Described found = home.transactions().describe(name.key());
         if (found == null) {
             throw Faults.failed(
                     ErrorCode.UNKNOWN_TRANSACTION,
-                    Resource.transaction(id).path(),
-                    "The transactional id does not exist.");
+                    Resource.transaction(name.name()).path(),
+                    "The transactional ID does not exist.");
         }
+        return found;
+    }
+
+    private Description describe(Caller caller, Shard home, TransactionReads.Described found) {
         Map<String, List<Integer>> byTopic = new TreeMap<>();
         for (Participant one : found.participants()) {
             Topic topic = partitions.image().topic(one.partition().topic());
@@ -61,11 +73,7 @@ public record TransactionInspector(Partitions partitions) {
 
     /** Returns the ids that the caller may describe and that match, up to a limit. Active ones come first. */
     public List<Summary> list(Caller caller, Predicate<Summary> filter) {
-        List<Shard> led = partitions.image().slots().stream()
-                .distinct()
-                .filter(id -> partitions.routes().elsewhere(id, "") == null)
-                .map(partitions::shard)
-                .toList();
+        List<Shard> led = led();
         Listing listing = new Listing(caller, filter);
         led.forEach(home -> listing.add(home, home.transactions().active()));
         for (Shard home : led) {
@@ -76,6 +84,44 @@ public record TransactionInspector(Partitions partitions) {
             }
         }
         return List.copyOf(listing.found.values());
+    }
+
+    /**
+     * Returns the active transactions that the caller may describe, sorted by ID.
+     *
+     * @param topics of which a transaction must include one; empty: any
+     */
+    public List<Summary> active(Caller caller, Set<String> topics, String afterId, int limit) {
+        return led().stream()
+                .flatMap(home -> home.transactions().active().stream()
+                        .filter(one ->
+                                isVisible(caller, one) && (topics.isEmpty() || includes(caller, home, one, topics)))
+                        .map(one -> summary(home, one)))
+                .filter(one -> one.id().compareTo(afterId) > 0)
+                .sorted(Comparator.comparing(Summary::id))
+                .limit(limit)
+                .toList();
+    }
+
+    private boolean includes(Caller caller, Shard home, Transaction one, Set<String> topics) {
+        TransactionReads.Described found = home.transactions().describe(one.id());
+        return found != null
+                && !Collections.disjoint(
+                        topics, describe(caller, home, found).partitions().keySet());
+    }
+
+    private static boolean isVisible(Caller caller, Transaction one) {
+        QualifiedName name = QualifiedName.ofKey(one.id());
+        return name.namespace().equals(caller.namespace())
+                && caller.may(Operation.DESCRIBE, Resource.transaction(name.name()));
+    }
+
+    private List<Shard> led() {
+        return partitions.image().slots().stream()
+                .distinct()
+                .filter(id -> partitions.routes().elsewhere(id, "") == null)
+                .map(partitions::shard)
+                .toList();
     }
 
     private static Summary summary(Shard home, Transaction one) {
@@ -108,8 +154,7 @@ public record TransactionInspector(Partitions partitions) {
             for (Transaction one : transactions) {
                 Summary summary = summary(home, one);
                 if (!isFull()
-                        && QualifiedName.ofKey(one.id()).namespace().equals(caller.namespace())
-                        && caller.may(Operation.DESCRIBE, Resource.transaction(summary.id()))
+                        && isVisible(caller, one)
                         && filter.test(summary)
                         && found.putIfAbsent(summary.id(), summary) == null) {
                     characters += summary.id().length();

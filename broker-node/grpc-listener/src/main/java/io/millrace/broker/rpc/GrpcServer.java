@@ -33,6 +33,7 @@ import io.millrace.broker.rpc.group.PositionService;
 import io.millrace.broker.rpc.manage.ConnectionService;
 import io.millrace.broker.rpc.manage.ExchangeService;
 import io.millrace.broker.rpc.produce.ProduceService;
+import io.millrace.broker.rpc.produce.TransactionService;
 import io.millrace.broker.rpc.queue.QueueService;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.broker.tls.ClientCertificate;
@@ -106,6 +107,7 @@ public final class GrpcServer {
         HealthStatusManager health = new HealthStatusManager();
         PositionService positions = new PositionService(core, settings, errors, deadlines);
         GroupService groups = new GroupService(core, settings, errors, deadlines, gate);
+        TransactionService transactions = new TransactionService(core, settings, errors, deadlines);
         Transport transport = new Transport(core.admission(), settings, core.logins()::isRequired, errors);
         NettyServerBuilder builder = transport.serverBuilder();
         // with gRPC's own threads, as for the clients in this broker
@@ -135,7 +137,8 @@ public final class GrpcServer {
                 .addService(new AdminService(core, settings, errors, deadlines, gate))
                 .addService(positions)
                 .addService(groups)
-                .addService(new NamespaceService(core.namespaces(), groups::count, errors))
+                .addService(transactions)
+                .addService(new NamespaceService(core.namespaces(), groups::count, transactions::requireNone, errors))
                 .addService(new QueueService(core, settings, errors, deadlines, gate))
                 .addService(new ExchangeService(core.management(), errors))
                 .addService(new ConnectionService(core.management(), errors))

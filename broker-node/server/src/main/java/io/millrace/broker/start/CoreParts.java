@@ -45,9 +45,12 @@ import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.share.ShareQueues;
+import io.millrace.broker.transaction.NativeTransactions;
+import io.millrace.broker.transaction.ParticipantWrites;
 import io.millrace.broker.transaction.ShardCalls;
 import io.millrace.broker.transaction.TransactionCoordinator;
 import io.millrace.broker.transaction.TransactionStats;
+import io.millrace.broker.transaction.WriteResolver;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
 import io.millrace.time.Time;
@@ -168,6 +171,13 @@ public record CoreParts(
         Authentication authentication = Authentication.build(host, shared, passwords, timers);
         NamespaceAdmin namespaces = new NamespaceAdmin(shared, partitions);
         ProducerIds producerIds = new ProducerIds(shared);
+        NativeTransactions transactions = transactions(
+                host,
+                appends,
+                new WriteResolver(partitions, plain, groups, environment.random()),
+                toShards,
+                producerIds,
+                localShards);
         Core core = new Core(
                 shared,
                 partitions,
@@ -186,7 +196,8 @@ public record CoreParts(
                         dispatch,
                         new DeadLetters(queues, partitions, loader, plain, nanos),
                         loader),
-                transactions(host, partitions, toShards, producerIds, localShards),
+                transactions.coordinator(),
+                transactions,
                 admission,
                 new Verification(
                         view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
@@ -202,25 +213,27 @@ public record CoreParts(
         return new CoreParts(core, role.leaders(), replicaCheck, calls, readers, timers);
     }
 
-    private static TransactionCoordinator transactions(
-            Host host, Partitions partitions, ShardCommands commands, ProducerIds producerIds, LocalShards shards) {
+    private static NativeTransactions transactions(
+            Host host,
+            Appends appends,
+            WriteResolver resolver,
+            ShardCommands commands,
+            ProducerIds producerIds,
+            LocalShards shards) {
         StartedParts parts = host.parts();
         TransactionStats stats = new TransactionStats();
         stats.publish(host.metrics());
         ExecutorService sweeper = parts.pool("transaction-sweep", 1);
+        Partitions partitions = appends.partitions();
+        ShardCalls calls = new ShardCalls(
+                partitions, commands, producerIds, parts.pool("transaction-calls", TRANSACTION_THREADS), host.nanos());
+        CoordinatorThread thread =
+                new CoordinatorThread(parts.stateThread("transactions", Time.system()), Time.system(), host.nanos());
         TransactionCoordinator coordinator = new TransactionCoordinator(
-                partitions,
-                new ShardCalls(
-                        partitions,
-                        commands,
-                        producerIds,
-                        parts.pool("transaction-calls", TRANSACTION_THREADS),
-                        host.nanos()),
-                new CoordinatorThread(parts.stateThread("transactions", Time.system()), Time.system(), host.nanos()),
-                host.config().limits(),
-                stats);
+                partitions, calls, thread, host.config().limits(), stats);
         coordinator.start(shards, sweeper);
-        return coordinator;
+        return new NativeTransactions(
+                coordinator, resolver, new ParticipantWrites(partitions, appends, calls, commands.leaders()), thread);
     }
 
     /** Advances the shard time after a period in which no broker ran. */

@@ -7,15 +7,20 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.Position.Pending;
+import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.ShardCommand.PositionsStored;
 import io.millrace.replication.state.ShardCommand.ProducerKey;
+import io.millrace.replication.state.ShardCommand.StorePositions;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
+import io.millrace.replication.state.queue.PendingAcks;
 import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.transaction.Participation;
 import io.millrace.replication.state.transaction.TransactionCommand.ExpireTransactions;
 import io.millrace.replication.state.transaction.TransactionCommand.MarkersWritten;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingAcks;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingCommit;
 import io.millrace.replication.state.transaction.TransactionCommand.PutPendingOffsets;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
 import io.millrace.storage.Rows;
@@ -25,10 +30,13 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Commands of transactions in the shards of their partitions: pending offsets and fences. */
+/** Commands of transactions in the shards of their partitions: pending offsets, acks and fences. */
 final class ParticipantCommands {
     /** Maximum number of groups for which one transaction commits an offset of the same partition. */
     private static final int MAX_GROUPS = 100;
+
+    private static final Refused NOT_OPEN =
+            new Refused(ErrorCode.TRANSACTION_NOT_READY, "the transaction is not open in the partition", null);
 
     private ParticipantCommands() {}
 
@@ -45,8 +53,7 @@ final class ParticipantCommands {
             }
             Participation before = OpenRows.get(rows, partition.handle(), producerId);
             if (!before.accepts(number)) {
-                return new Refused(
-                        ErrorCode.TRANSACTION_NOT_READY, "the transaction is not open in the partition", null);
+                return NOT_OPEN;
             }
             Position known = Objects.requireNonNullElse(
                     PositionRow.get(rows, partition.handle(), command.group()), uncommitted(partition, context));
@@ -71,11 +78,74 @@ final class ParticipantCommands {
         return new PositionsStored();
     }
 
+    static CommandResult putCommit(PutPendingCommit command, ApplyContext context) {
+        PositionMove move = command.move();
+        Partition partition = PartitionRow.find(context.rows(), move.partition());
+        if (partition == null) {
+            return PositionCommands.unknownPartition(move.partition());
+        }
+        Position known = PositionRow.get(context.rows(), partition.handle(), move.group());
+        if (known == null) {
+            return PositionCommands.notReady();
+        }
+        List<Pending> others = new ArrayList<>();
+        for (Pending one : known.pending()) {
+            if (!one.belongsTo(
+                    command.producer().producerId(), command.transaction().number())) {
+                others.add(one);
+            } else if (one.offset() > move.position()) {
+                return new Refused(
+                        ErrorCode.INVALID_POSITION,
+                        "the transaction already commits the higher offset " + one.offset(),
+                        null);
+            }
+        }
+        Refused refused = PositionCommands.refusal(move, partition, known.withPending(known.ownerEpoch(), others));
+        if (refused != null) {
+            return refused;
+        }
+        StoredPosition offset =
+                new StoredPosition(move.partition(), move.position(), move.leaderEpoch(), move.metadata());
+        return putOffsets(
+                new PutPendingOffsets(
+                        command.transaction(),
+                        command.producer(),
+                        new StorePositions(move.group(), move.ownerEpoch(), List.of(offset))),
+                context);
+    }
+
+    static CommandResult putAcks(PutPendingAcks command, ApplyContext context) {
+        Partition partition = PartitionRow.find(context.rows(), command.partition());
+        if (partition == null) {
+            return PositionCommands.unknownPartition(command.partition());
+        }
+        long producerId = command.producer().producerId();
+        Participation before = OpenRows.get(context.rows(), partition.handle(), producerId);
+        Participation after = before.withGroup(
+                command.transaction(), command.producer().epoch(), command.queue(), context.timeMicros());
+        Refused refused = before.accepts(command.transaction().number()) ? exceededLimit(after, List.of()) : NOT_OPEN;
+        if (refused != null) {
+            return refused;
+        }
+        PendingAcks.Refusal refusal =
+                acks(partition, command.queue(), producerId, context).add(command.acks());
+        if (refusal != null) {
+            return new Refused(refusal.code(), refusal.reason(), null);
+        }
+        OpenRows.put(context.rows(), partition.handle(), producerId, after);
+        return new PositionsStored();
+    }
+
+    private static PendingAcks acks(Partition partition, UUID queue, long producerId, ApplyContext context) {
+        return new PendingAcks(
+                context.rows(), partition.handle(), queue, producerId, partition.logEnd(), context.timeMicros());
+    }
+
     private static @Nullable Refused exceededLimit(Participation state, List<Pending> pending) {
         if (state.groups().size() > MAX_GROUPS) {
             return new Refused(
                     ErrorCode.TRANSACTION_LIMIT_EXCEEDED,
-                    "a transaction can commit offsets of a partition for at most " + MAX_GROUPS + " groups",
+                    "a transaction can include at most " + MAX_GROUPS + " groups and queues of a partition",
                     null);
         }
         return pending.size() > Position.MAX_PENDING
@@ -98,7 +168,12 @@ final class ParticipantCommands {
             }
             Participation known = OpenRows.get(rows, partition.handle(), command.producerId());
             isComplete &= !known.needsMarker(command.number());
-            known.groups().forEach(group -> resolve(command, partition, group, context));
+            if (known.transaction().number() == command.number()) {
+                for (UUID groupOrQueue : known.groups()) {
+                    resolve(command, partition, groupOrQueue, context);
+                    acks(partition, groupOrQueue, command.producerId(), context).end(command.commits());
+                }
+            }
             OpenRows.put(
                     rows,
                     partition.handle(),

@@ -13,6 +13,7 @@ import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
+import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.ShardCommand.ClaimPosition;
 import io.millrace.replication.state.ShardCommand.CommitPosition;
 import io.millrace.replication.state.ShardCommand.DropPositions;
@@ -175,7 +176,22 @@ public final class PositionCommands {
     }
 
     /** Returns why a commit is refused; null: it is not. */
-    public static @Nullable Refused refusal(CommitPosition command, Partition partition, @Nullable Position known) {
+    public static @Nullable Refused refusal(PositionMove move, Partition partition, @Nullable Position known) {
+        Refused refused = refusal(move.checked(partition.handle()), partition, known);
+        return refused == null ? beyond(move, partition, known) : refused;
+    }
+
+    private static @Nullable Refused beyond(PositionMove move, Partition partition, @Nullable Position known) {
+        return known == null || move.from() == PositionMove.ANYWHERE || known.offset() <= move.from()
+                ? null
+                : new Refused(
+                        ErrorCode.INVALID_POSITION,
+                        "the group's committed offset is " + known.offset() + ", so the records read from offset "
+                                + move.from() + " were already processed",
+                        range(partition));
+    }
+
+    private static @Nullable Refused refusal(CommitPosition command, Partition partition, @Nullable Position known) {
         if (known == null) {
             return notReady();
         }
@@ -199,7 +215,8 @@ public final class PositionCommands {
         return null;
     }
 
-    private static @Nullable Refused tooLarge(String metadata) {
+    /** Returns why the metadata of a commit is refused; null: it is not. */
+    public static @Nullable Refused tooLarge(String metadata) {
         int bytes = RowBytes.utf8(metadata).length;
         return bytes <= Position.MAX_METADATA_BYTES
                 ? null

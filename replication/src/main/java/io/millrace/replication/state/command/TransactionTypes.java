@@ -2,10 +2,12 @@ package io.millrace.replication.state.command;
 
 import static io.millrace.replication.state.command.WireValues.map;
 
+import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.ShardCommand.PositionsStored;
 import io.millrace.replication.state.ShardCommand.ProducerKey;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.queue.PendingAcks;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.TransactionCommand.AbortTransaction;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
@@ -16,6 +18,8 @@ import io.millrace.replication.state.transaction.TransactionCommand.InitTransact
 import io.millrace.replication.state.transaction.TransactionCommand.MarkersWritten;
 import io.millrace.replication.state.transaction.TransactionCommand.ParticipantsAdded;
 import io.millrace.replication.state.transaction.TransactionCommand.PrepareEnd;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingAcks;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingCommit;
 import io.millrace.replication.state.transaction.TransactionCommand.PutPendingOffsets;
 import io.millrace.replication.state.transaction.TransactionCommand.TransactionChecked;
 import io.millrace.replication.state.transaction.TransactionCommand.TransactionsExpired;
@@ -107,6 +111,30 @@ final class TransactionTypes {
                             ParticipantCommands::putOffsets)
                     .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()),
             CommandType.of(
+                            PutPendingCommit.class,
+                            wire -> wire.getPutPendingCommitBuilder(),
+                            TransactionTypes::encodeCommit,
+                            TransactionTypes::decodeCommit,
+                            ParticipantCommands::putCommit)
+                    .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()),
+            CommandType.of(
+                            PutPendingAcks.class,
+                            wire -> wire.getPutPendingAcksBuilder(),
+                            (c, out) -> out.setId(c.transaction().id())
+                                    .setNumber(c.transaction().number())
+                                    .setProducer(wire(c.producer()))
+                                    .setPartition(WireValues.wire(c.partition()))
+                                    .setQueueId(WireValues.bytes(c.queue()))
+                                    .addAllAcks(map(c.acks(), PendingAcks.Ack::wire)),
+                            in -> new PutPendingAcks(
+                                    new TransactionTag(in.getId(), in.getNumber()),
+                                    producer(in.getProducer()),
+                                    WireValues.partition(in.getPartition()),
+                                    WireValues.uuid(in.getQueueId()),
+                                    map(in.getAcksList(), PendingAcks.Ack::of)),
+                            ParticipantCommands::putAcks)
+                    .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()),
+            CommandType.of(
                             WriteMarkers.class,
                             wire -> wire.getWriteMarkersBuilder(),
                             (c, out) -> out.setProducerId(c.producerId())
@@ -145,6 +173,36 @@ final class TransactionTypes {
                 .setNumber(command.transaction().number())
                 .setProducer(wire(command.producer()));
         PositionCommands.encodeStore(command.offsets(), out.getOffsetsBuilder());
+    }
+
+    private static void encodeCommit(PutPendingCommit command, io.millrace.internal.v1.PutPendingCommit.Builder out) {
+        PositionMove move = command.move();
+        out.setId(command.transaction().id())
+                .setNumber(command.transaction().number())
+                .setProducer(wire(command.producer()))
+                .setGroupId(WireValues.bytes(move.group()))
+                .setOwnerEpoch(move.ownerEpoch())
+                .setFrom(move.from());
+        out.getPositionBuilder()
+                .setPartition(WireValues.wire(move.partition()))
+                .setPosition(move.position())
+                .setLeaderEpoch(move.leaderEpoch())
+                .setMetadata(move.metadata());
+    }
+
+    private static PutPendingCommit decodeCommit(io.millrace.internal.v1.PutPendingCommitOrBuilder in) {
+        var to = in.getPosition();
+        return new PutPendingCommit(
+                new TransactionTag(in.getId(), in.getNumber()),
+                producer(in.getProducer()),
+                new PositionMove(
+                        WireValues.partition(to.getPartition()),
+                        WireValues.uuid(in.getGroupId()),
+                        in.getOwnerEpoch(),
+                        in.getFrom(),
+                        to.getPosition(),
+                        to.getLeaderEpoch(),
+                        to.getMetadata()));
     }
 
     private static void encodeExpire(

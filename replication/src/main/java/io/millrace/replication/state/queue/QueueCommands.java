@@ -168,6 +168,12 @@ public final class QueueCommands {
         if (kind == Kind.EXTEND) {
             return new Outcome(Verdict.DONE, record);
         }
+        if (kind != Kind.ACK && PendingAcks.isPending(open, record.offset())) {
+            // Replicas forget a first lease with its settlement, so the next leader needs a row to know of it.
+            QueueRecord held = record.withRow(settlement.facts(), open.timeMicros());
+            open.move(record, held);
+            return new Outcome(Verdict.IN_TRANSACTION, held);
+        }
         QueueRecord next;
         if (kind == Kind.ACK) {
             next = QueueRecord.acked(record.offset(), record.attempt());

@@ -13,6 +13,8 @@ import java.util.UUID;
  * <li>{@code 'D' offset u64}: a dead record
  * <li>{@code 'T' time u64 offset u64}: a delayed record that was never delivered
  * <li>{@code 'K' hash u64}: a parked key
+ * <li>{@code 'A' producer u64}: the acks of an open transaction
+ * <li>{@code 'P' offset u64}: a record with such an ack
  * </ul>
  */
 record QueueKeys(int partition, UUID queue) {
@@ -24,6 +26,8 @@ record QueueKeys(int partition, UUID queue) {
     private static final byte DEAD = 'D';
     private static final byte LATER = 'T';
     private static final byte PARKED = 'K';
+    private static final byte ACKS = 'A';
+    private static final byte PENDING = 'P';
 
     byte[] mark() {
         return prefix(1).put(MARK).array();
@@ -39,6 +43,14 @@ record QueueKeys(int partition, UUID queue) {
 
     byte[] dead(long offset) {
         return prefix(9).put(DEAD).putLong(offset).array();
+    }
+
+    byte[] acks(long producerId) {
+        return prefix(9).put(ACKS).putLong(producerId).array();
+    }
+
+    byte[] pending(long offset) {
+        return prefix(9).put(PENDING).putLong(offset).array();
     }
 
     byte[] later(Due due) {

@@ -147,6 +147,11 @@ public record QueueRecord(
         return new QueueRecord(offset, State.ACKED, attempt, 0, 0, Kind.ACK, "", RecordFacts.NONE, 0);
     }
 
+    /** Returns the record in the same state, with a row of its own. */
+    QueueRecord withRow(RecordFacts known, long timeMicros) {
+        return hasRow() ? this : new QueueRecord(offset, state, attempt, failures, 0, ended, reason, known, timeMicros);
+    }
+
     QueueRecord leased(long timeMicros) {
         return new QueueRecord(offset, State.LEASED, attempt + 1, failures, 0, ended, reason, facts, timeMicros);
     }

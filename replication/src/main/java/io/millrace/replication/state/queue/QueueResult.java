@@ -90,7 +90,9 @@ public sealed interface QueueResult {
         /** An earlier identical settlement was applied: this one is a repetition. */
         ALREADY,
         /** The lease that the settlement names has ended: nothing changed. */
-        LEASE_EXPIRED
+        LEASE_EXPIRED,
+        /** An open transaction has acked the record: the lease continues. */
+        IN_TRANSACTION
     }
 
     /** @param record in its current state */

@@ -47,6 +47,8 @@ import io.millrace.replication.state.transaction.TransactionCommand.CompleteTran
 import io.millrace.replication.state.transaction.TransactionCommand.ExpireTransactions;
 import io.millrace.replication.state.transaction.TransactionCommand.InitTransactions;
 import io.millrace.replication.state.transaction.TransactionCommand.PrepareEnd;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingAcks;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingCommit;
 import io.millrace.replication.state.transaction.TransactionCommand.PutPendingOffsets;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
 import io.millrace.storage.Rows;
@@ -85,6 +87,10 @@ public final class Fences {
             rule(SetPosition.class, (c, fences) -> fences.handle(c.partition())),
             rule(StorePositions.class, (c, fences) -> fences.positions(c)),
             rule(PutPendingOffsets.class, (c, fences) -> fences.positions(c.offsets())),
+            rule(
+                    PutPendingCommit.class,
+                    (c, fences) -> fences.partition(c.move().partition())),
+            rule(PutPendingAcks.class, (c, fences) -> fences.partition(c.partition())),
             rule(DropPositions.class, (c, fences) -> c.partitions().stream().anyMatch(fences::partition)),
             rule(CreateGroup.class, (c, fences) -> fences.slot(c.name())),
             rule(DropGroup.class, (c, fences) -> fences.state.isInCutover()),

@@ -1,6 +1,5 @@
 package io.millrace.replication.state.sequence;
 
-import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Position;
@@ -12,7 +11,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether commits of positions will succeed, before they are proposed. It checks them against the applied state
@@ -71,33 +69,13 @@ final class PositionsInFlight {
             return new Open();
         }
         Position known = inFlight == null ? applied.position(key.partition(), key.group()) : inFlight.get();
-        CommitPosition command = new CommitPosition(
-                partition.handle(),
-                move.group(),
-                move.ownerEpoch(),
-                move.position(),
-                move.leaderEpoch(),
-                move.metadata(),
-                true);
-        Refused refused = PositionCommands.refusal(command, partition, known);
-        if (refused == null) {
-            refused = beyond(move, partition, known);
-        }
+        CommitPosition command = move.checked(partition.handle());
+        Refused refused = PositionCommands.refusal(move, partition, known);
         if (refused != null || known == null) {
             return new Unsound(refused == null ? PositionCommands.notReady() : refused, inFlight == null);
         }
         positions.put(key, Optional.of(PositionCommands.committed(command, known, timeMicros)), entry);
         return new Sound(command);
-    }
-
-    private static @Nullable Refused beyond(PositionMove move, Partition partition, @Nullable Position known) {
-        return known == null || move.from() == PositionMove.ANYWHERE || known.offset() <= move.from()
-                ? null
-                : new Refused(
-                        ErrorCode.INVALID_POSITION,
-                        "the group's committed offset is " + known.offset() + ", so the records read from offset "
-                                + move.from() + " were already processed",
-                        PositionCommands.range(partition));
     }
 
     void applied(long upToEntry) {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param transaction of the last write
  * @param epoch of the last write
  * @param firstOffset of the open records; -1: there are none
- * @param groups whose positions may have pending offsets of the producer
+ * @param groups the groups and queues that may have pending offsets or acks of the producer
  */
 public record Participation(
         long lastEnded,

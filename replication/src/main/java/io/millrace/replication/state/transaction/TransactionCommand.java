@@ -2,15 +2,17 @@ package io.millrace.replication.state.transaction;
 
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.queue.PendingAcks;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
 /**
- * The commands of transactions. {@link PutPendingOffsets} and {@link WriteMarkers} go to the shards of participants, the
+ * The commands of transactions. Pending offsets, acks and {@link WriteMarkers} go to the shards of participants, the
  * others to the home shard of the transactional id.
  *
  * <p>A {@code spareId} is an unused producer id, or {@link ProducerEpoch#NO_ID}. A command that needs one and has none
@@ -114,6 +116,41 @@ public sealed interface TransactionCommand<R extends CommandResult> extends Shar
         @Override
         public int extraHeaderBytes() {
             return transaction.headerBytes() + offsets.extraHeaderBytes();
+        }
+    }
+
+    /** As {@link PutPendingOffsets}, for the owner of a position, with the checks of its plain commit. */
+    record PutPendingCommit(TransactionTag transaction, ProducerEpoch producer, PositionMove move)
+            implements TransactionCommand<ShardCommand.PositionsStored>, ShardCommand.ChangesGroupPositions {
+        @Override
+        public UUID group() {
+            return move.group();
+        }
+
+        @Override
+        public int extraHeaderBytes() {
+            return transaction.headerBytes() + 100 + move.metadata().length() * 3;
+        }
+    }
+
+    /** Stores acks of leased records that take effect if their transaction commits. All are stored, or none. */
+    record PutPendingAcks(
+            TransactionTag transaction,
+            ProducerEpoch producer,
+            PartitionId partition,
+            UUID queue,
+            List<PendingAcks.Ack> acks)
+            implements TransactionCommand<ShardCommand.PositionsStored> {
+        /** Maximum number of acks in one command, so that it fits into the header of an entry. */
+        public static final int ACKS_AT_ONCE = 2_500;
+
+        public PutPendingAcks {
+            acks = List.copyOf(acks);
+        }
+
+        @Override
+        public int extraHeaderBytes() {
+            return transaction.headerBytes() + 60 + acks.size() * 20;
         }
     }
 

@@ -11,6 +11,7 @@ import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.CreateGroup;
 import io.millrace.replication.state.ShardCommand.CreatePartitions;
@@ -37,6 +38,7 @@ import io.millrace.replication.state.ShardCommand.TakeSums;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.queue.PendingAcks;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
@@ -48,6 +50,8 @@ import io.millrace.replication.state.transaction.TransactionCommand.AddParticipa
 import io.millrace.replication.state.transaction.TransactionCommand.CheckTransaction;
 import io.millrace.replication.state.transaction.TransactionCommand.MarkersWritten;
 import io.millrace.replication.state.transaction.TransactionCommand.ParticipantsAdded;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingAcks;
+import io.millrace.replication.state.transaction.TransactionCommand.PutPendingCommit;
 import io.millrace.replication.state.transaction.TransactionCommand.PutPendingOffsets;
 import io.millrace.replication.state.transaction.TransactionCommand.TransactionChecked;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
@@ -100,6 +104,20 @@ class CommandTypesTest {
             example(
                     new AddParticipants("t", new ProducerEpoch(1, (short) 0), AddParticipants.Mode.ADD, List.of(), 2),
                     new ParticipantsAdded(3)),
+            example(
+                    new PutPendingCommit(
+                            new TransactionTag("t", 3),
+                            new ProducerEpoch(1, (short) 0),
+                            new PositionMove(PARTITION, ID, 2, 6, 7, 8, "m")),
+                    new PositionsStored()),
+            example(
+                    new PutPendingAcks(
+                            new TransactionTag("t", 3),
+                            new ProducerEpoch(1, (short) 0),
+                            PARTITION,
+                            ID,
+                            List.of(new PendingAcks.Ack(6, 2))),
+                    new PositionsStored()),
             example(new CheckTransaction("t", 1, 3), new TransactionChecked(true)),
             example(
                     new PutPendingOffsets(

@@ -162,6 +162,7 @@ public final class Errors {
                     QUEUE_NOT_READY -> Status.UNAVAILABLE;
             case DEADLINE_EXCEEDED -> Status.DEADLINE_EXCEEDED;
             case OVERLOADED, STORAGE_FULL -> Status.RESOURCE_EXHAUSTED;
+            case TRANSACTION_ABORTED -> Status.ABORTED;
             case CORRUPT -> Status.DATA_LOSS;
             case UNKNOWN_OUTCOME -> Status.UNKNOWN;
             case CANCELLED -> Status.CANCELLED;

@@ -107,7 +107,7 @@ public record Publishing(
                 request.getPositionsList().stream().map(Publishing::commit).toList());
     }
 
-    private static JointRequest.Commit commit(CommitPart part) {
+    static JointRequest.Commit commit(CommitPart part) {
         return new JointRequest.Commit(
                 part.getTopic(),
                 part.getPartition(),
@@ -165,7 +165,7 @@ public record Publishing(
         return request.getRecordsList().stream().map(Publishing::plain).toList();
     }
 
-    private static PlainRecords.Plain plain(PublishRecord message) {
+    static PlainRecords.Plain plain(PublishRecord message) {
         List<RecordHeader> headers = message.getHeadersList().stream()
                 .map(header -> new RecordHeader(
                         header.getKey(), header.hasValue() ? header.getValue().toByteArray() : null))

@@ -170,6 +170,12 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         return topic.partitions().get(number).shard();
     }
 
+    /** Returns the id of an existing partition. */
+    public static PartitionId idOf(Topic topic, int number) {
+        var unused = shardOf(topic, number);
+        return new PartitionId(topic.id(), number);
+    }
+
     /** Returns the given numbers, or those of all partitions of the topic where none is given. */
     public List<Integer> numbers(Topic topic, List<Integer> numbers) {
         return numbers.isEmpty()

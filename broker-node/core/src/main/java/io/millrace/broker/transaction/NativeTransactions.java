@@ -1,0 +1,153 @@
+package io.millrace.broker.transaction;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.transaction.WriteResolver.Resolved;
+import io.millrace.error.Effect;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.replication.state.transaction.ProducerEpoch;
+import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants.Mode;
+import io.millrace.replication.state.transaction.TransactionCommand.PrepareEnd;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+/**
+ * Writes and ends the transactions of Millrace's own protocol, at the leader of their home shard. Producers take a new
+ * epoch for each transaction. Thread safe.
+ */
+public record NativeTransactions(
+        TransactionCoordinator coordinator,
+        WriteResolver resolver,
+        ParticipantWrites participants,
+        CoordinatorThread thread) {
+    /** Long enough for an election. */
+    private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** @param next the producer's epoch for its next transaction */
+    public record Ended(boolean isCommitted, ProducerEpoch next) {}
+
+    /**
+     * Adds to a transaction, and aborts it if any part fails. A fault is both retryable and NOT_WRITTEN only if no part
+     * was sent; the transaction then continues, and the client repeats the write.
+     *
+     * @param write may throw the fault of a malformed request
+     * @return the producer's epoch for its next request
+     */
+    public CompletableFuture<ProducerEpoch> write(
+            Caller caller,
+            String id,
+            ProducerEpoch producer,
+            Supplier<TransactionWrite> write,
+            boolean commits,
+            long deadlineNanos) {
+        coordinator.checkCoordinates(caller, id);
+        Retries retries = retries(deadlineNanos);
+        AtomicBoolean isSent = new AtomicBoolean();
+        return CompletableFuture.completedFuture(write)
+                .thenCompose(content -> store(caller, id, producer, content.get(), retries, isSent))
+                .thenCompose(stored -> commits
+                        ? decide(caller, id, producer, true, retries).thenApply(Ended::next)
+                        : CompletableFuture.completedFuture(producer))
+                .exceptionallyCompose(failure -> {
+                    Fault cause = Waiting.faultOf(failure, "");
+                    return !isSent.get() && Retries.isRefusedForNow(cause)
+                            ? CompletableFuture.failedFuture(failure)
+                            : abort(caller, id, producer, cause, deadlineNanos);
+                });
+    }
+
+    private CompletableFuture<Void> store(
+            Caller caller,
+            String id,
+            ProducerEpoch producer,
+            TransactionWrite write,
+            Retries retries,
+            AtomicBoolean isSent) {
+        Resolved resolved = resolver.resolve(caller, write, retries.deadlineNanos());
+        return retries.run(
+                        NativeTransactions::isEnding,
+                        () -> coordinator.add(caller, id, producer, Mode.BEGIN, resolved.participants()))
+                .thenCompose(tag -> {
+                    isSent.set(true);
+                    return participants.write(resolved, tag, producer, retries);
+                })
+                .whenComplete((stored, failure) -> {
+                    if (failure != null) {
+                        resolver.groups().forget(caller.qualify(write.group())); // it may have been recreated
+                    }
+                });
+    }
+
+    private CompletableFuture<ProducerEpoch> abort(
+            Caller caller, String id, ProducerEpoch producer, Fault cause, long deadlineNanos) {
+        String resource = Resource.transaction(id).path();
+        return end(caller, id, producer, false, deadlineNanos).handle((ended, failure) -> {
+            if (failure == null && ended.isCommitted()) {
+                throw new Fault(
+                                ErrorCode.INVALID_TRANSACTION_STATE,
+                                "The transaction is already committed.",
+                                resource,
+                                Effect.WRITTEN,
+                                null)
+                        .asException();
+            }
+            throw explained(cause, failure == null, resource).asException();
+        });
+    }
+
+    private static Fault explained(Fault cause, boolean isAborted, String resource) {
+        if (isAborted && cause.code() == ErrorCode.PRODUCER_FENCED) {
+            return Fault.of(
+                    ErrorCode.TRANSACTION_ABORTED,
+                    resource,
+                    "Nothing was committed: the transaction was aborted by its timeout, an operator or a failed write.");
+        }
+        String message = "Nothing was committed: " + cause.message();
+        if (cause.effect() == Effect.NOT_WRITTEN && !cause.code().isRetryable()) {
+            return new Fault(cause.code(), message, cause.resource(), Effect.NOT_WRITTEN, cause.detail());
+        }
+        return isAborted
+                ? Fault.of(ErrorCode.TRANSACTION_ABORTED, resource, message)
+                : Fault.unknown(
+                        ErrorCode.UNKNOWN_OUTCOME,
+                        resource,
+                        "Abort the transaction to learn its outcome. The write failed: " + cause.message());
+    }
+
+    /** Commits or aborts a transaction, unless it already has the other outcome. */
+    public CompletableFuture<Ended> end(
+            Caller caller, String id, ProducerEpoch producer, boolean commits, long deadlineNanos) {
+        Retries retries = retries(deadlineNanos);
+        return decide(caller, id, producer, commits, retries).exceptionallyCompose(failure -> {
+            ErrorCode code = Waiting.faultOf(failure, "").code();
+            boolean mayHaveOtherOutcome =
+                    code == ErrorCode.INVALID_TRANSACTION_STATE || (commits && code == ErrorCode.PRODUCER_FENCED);
+            return mayHaveOtherOutcome
+                    ? decide(caller, id, producer, !commits, retries)
+                    : CompletableFuture.failedFuture(failure);
+        });
+    }
+
+    private CompletableFuture<Ended> decide(
+            Caller caller, String id, ProducerEpoch producer, boolean commits, Retries retries) {
+        return retries.run(
+                        NativeTransactions::isEnding,
+                        () -> coordinator.end(caller, id, producer, commits, true, PrepareEnd.ANY_NUMBER))
+                .thenApply(next -> new Ended(commits, next));
+    }
+
+    private static boolean isEnding(Fault fault) {
+        return fault.code() == ErrorCode.TRANSACTION_NOT_READY;
+    }
+
+    /** Leaves half of the remaining time for the abort and the response. */
+    private Retries retries(long deadlineNanos) {
+        return new Retries(
+                thread, thread.deadline(Math.min(MAX_RETRY_NANOS, (deadlineNanos - thread.machineNanos()) / 2)));
+    }
+}
