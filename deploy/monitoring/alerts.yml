@@ -180,3 +180,11 @@ groups:
           summary: 'Broker {{ $labels.instance }} aborted a hanging transaction.'
           description: 'It was open in a partition, but not at its coordinator.'
           runbook: docs/operate/runbook.md#millracetransactionhanging
+      - alert: MillraceReassignmentFenced
+        expr: 'millrace_reassignment_fenced_seconds > 90'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A reassignment on {{ $labels.instance }} cannot complete its cutover.'
+          description: 'Its partitions, groups and transactional IDs are unavailable.'
+          runbook: docs/operate/runbook.md#millracereassignmentfenced

@@ -63,14 +63,14 @@ class HeldRecordTest {
 
             RetentionSweep retention = new RetentionSweep(rig.shard, rig.time);
             PinnedSweep sweep = new PinnedSweep(rig.shard, Pace.UNBOUNDED, rig.time);
-            assertThat(sweep.run()).as("nothing has expired").isZero();
+            assertThat(sweep.run(partition -> false)).as("nothing has expired").isZero();
             rig.time.advance(Duration.ofMinutes(1));
             expire(retention);
             assertThat(rig.shard.starts().pinned()).containsExactly(P0);
-            assertThat(sweep.run())
+            assertThat(sweep.run(partition -> false))
                     .as("all but the records before the one that is held, which went by themselves")
                     .isEqualTo(RECORDS - HELD / IN_BATCH * IN_BATCH - 2);
-            assertThat(sweep.run()).isZero();
+            assertThat(sweep.run(partition -> false)).isZero();
             long after = settle(rig);
 
             assertThat(rig.records(P0, HELD, 1 << 20))

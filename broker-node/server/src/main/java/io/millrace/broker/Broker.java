@@ -3,6 +3,7 @@ package io.millrace.broker;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.command.RunningBroker;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.lifecycle.StartedParts;
@@ -36,6 +37,7 @@ public final class Broker implements RunningBroker {
 
     private final Host host;
     private final ClusterRole role;
+    private final CoreParts core;
     private final Listeners listeners;
     private final @Nullable String firstLogin;
     private final CompletableFuture<Fault> refusal = new CompletableFuture<>();
@@ -46,7 +48,7 @@ public final class Broker implements RunningBroker {
         host = Host.open(config, environment, parts);
         role = ClusterRole.open(host);
         StorageMaintenance.start(host, role);
-        CoreParts core = CoreParts.build(host, role);
+        core = CoreParts.build(host, role);
         ClusterRole.Active active = role.activate(core);
         core.core().localShards().changed(); // the activation has found the leaders at other brokers
         listeners = Listeners.open(host, role, core, active);
@@ -91,6 +93,11 @@ public final class Broker implements RunningBroker {
     private void stopRefused(Fault fault) {
         LOG.error("Stopping because the cluster rejected this broker: {}", fault.message());
         Threads.numbered("broker-refused").newThread(this::close).start();
+    }
+
+    /** Returns the core, for programs that embed the broker. */
+    public Core core() {
+        return core.core();
     }
 
     /** Returns the shards, for tests. */

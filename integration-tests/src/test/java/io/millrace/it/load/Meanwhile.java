@@ -65,6 +65,11 @@ public final class Meanwhile implements AutoCloseable {
             }
             throw new IllegalStateException(thread.getName() + " did not end within " + END_DEADLINE + stack);
         }
+        check();
+    }
+
+    /** Fails if it has failed so far. */
+    public void check() {
         Throwable failed = failure;
         if (failed != null) {
             throw new IllegalStateException(thread.getName() + " failed", failed);

@@ -3,6 +3,7 @@ package io.millrace.it.load;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.it.check.History;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** What stands in the records of the load: who sent it, and as the how-manyeth. */
 final class Values {
@@ -26,11 +27,14 @@ final class Values {
     }
 
     static History.Seen seen(ConsumerRecord record) {
-        byte[] value = record.value();
+        return seen(record.partition(), record.offset(), record.value());
+    }
+
+    static History.Seen seen(int partition, long offset, byte @Nullable [] value) {
         if (value == null || value.length < HEAD_BYTES) {
-            throw new IllegalStateException("a record that nobody sent: " + record);
+            throw new IllegalStateException("a record that nobody sent: " + partition + "/" + offset);
         }
         ByteBuffer head = ByteBuffer.wrap(value);
-        return new History.Seen(record.partition(), record.offset(), head.getInt(), head.getLong(), head.getInt());
+        return new History.Seen(partition, offset, head.getInt(), head.getLong(), head.getInt());
     }
 }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,10 +44,11 @@ public final class PinnedSweep {
     /**
      * Sweeps all partitions that keep expired records.
      *
+     * @param isMoving whether a partition is being reassigned, which a sweep would cancel
      * @return number of records that were removed
      * @throws FaultException as {@link StoredBatches}
      */
-    public long run() {
+    public long run(Predicate<PartitionId> isMoving) {
         if (!shard.leadership().leading()) {
             return 0;
         }
@@ -54,7 +56,7 @@ public final class PinnedSweep {
         waiting.values().removeIf(until -> until - now <= 0);
         long records = 0;
         for (PartitionId partition : shard.starts().pinned()) {
-            records += waiting.containsKey(partition) ? 0 : sweep(partition);
+            records += waiting.containsKey(partition) || isMoving.test(partition) ? 0 : sweep(partition);
         }
         return records;
     }

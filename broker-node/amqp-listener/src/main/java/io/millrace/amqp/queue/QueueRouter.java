@@ -25,6 +25,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.NewBatch;
+import io.millrace.replication.state.PartitionId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -60,7 +61,20 @@ public final class QueueRouter {
 
     /** Returns the backoff of a new operation on the topic of a queue. */
     public Retry retry(Topic topic) {
-        return leaders.retry(Partitions.shardOf(topic, 0));
+        return leaders.retry(() -> shard(topic));
+    }
+
+    /** Returns the current shard of a queue's topic. */
+    private int shard(Topic topic) {
+        return Partitions.shardOf(Partitions.asOf(core.partitions().image(), topic), 0);
+    }
+
+    /** Whether a queue is being reassigned. Its leader may then lack consumers that are about to join again. */
+    public boolean isMoving(AmqpQueue queue) {
+        return core.partitions()
+                .image()
+                .layout()
+                .isReassigning(new PartitionId(queue.topic().id(), 0));
     }
 
     private int leader(Topic topic) {
@@ -79,7 +93,7 @@ public final class QueueRouter {
 
     /** Whether this broker leads a queue and knows that. */
     public boolean isKnownLeader(AmqpQueue queue) {
-        return core.partitions().routes().elsewhere(Partitions.shardOf(queue.topic(), 0), "") == null;
+        return core.partitions().routes().elsewhere(shard(queue.topic()), "") == null;
     }
 
     /** Appends a batch. The future fails with a {@link io.millrace.error.FaultException}. */
@@ -108,10 +122,7 @@ public final class QueueRouter {
 
             @Override
             public boolean hasLeader() {
-                return core.partitions()
-                                .leader(Partitions.shardOf(queue.topic(), 0))
-                                .broker()
-                        != LeaderTable.UNKNOWN;
+                return core.partitions().leader(shard(queue.topic())).broker() != LeaderTable.UNKNOWN;
             }
 
             @Override
@@ -228,7 +239,7 @@ public final class QueueRouter {
         long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
         RetryPolicy policy = RetryPolicy.of(fault -> isTransient(fault.code()) && exists(queue), deadline);
         try {
-            return leaders.call(Partitions.shardOf(queue.topic(), 0), policy, () -> local.apply(deadline), remote);
+            return leaders.call(() -> shard(queue.topic()), policy, () -> local.apply(deadline), remote);
         } catch (FaultException e) {
             throw exists(queue) ? e : deleted(queue);
         }

@@ -89,9 +89,8 @@ public final class RemoteQueues {
 
     /** Returns the other broker that leads the queues of a topic, or {@link Forwarding#HERE}. */
     int leader(Topic topic) {
-        return partitions.image().topic(topic.id()) == null
-                ? Forwarding.HERE
-                : forwarding.leader(Partitions.shardOf(topic, 0));
+        Topic now = partitions.image().topic(topic.id());
+        return now == null ? Forwarding.HERE : forwarding.leader(Partitions.shardOf(now, 0));
     }
 
     /** Appends a batch at another broker. The future fails with a {@link FaultException}. */

@@ -97,7 +97,8 @@ final class AutoDeletes {
 
     /** Blocks. The checks that need no call are last, so that they are the most recent. */
     private boolean isSpent(AmqpQueue queue) {
-        return (queue.declared().exclusive() || router.status(queue).consumers() == 0)
+        return (queue.declared().exclusive()
+                        || (!router.isMoving(queue) && router.status(queue).consumers() == 0))
                 && !hasConsumersHere(queue)
                 && !lacksMark(queue);
     }

@@ -116,11 +116,12 @@ public final class Compactions implements AutoCloseable {
     private void compact(Topic topic, int number, Compaction.Rules rules) {
         Shard shard = shards.apply(topic.partitions().get(number).shard());
         PartitionId id = new PartitionId(topic.id(), number);
-        if (shard == null || !shard.leadership().leading() || isWaiting(id)) {
+        if (shard == null || !shard.leadership().leading() || isWaiting(id) || isMoving(id)) {
             return;
         }
         String resource = Topic.resource(topic.name(), number);
-        Compaction compaction = new Compaction(shard.batches(), id, rules, MAX_KEYS, pace);
+        Compaction compaction =
+                new Compaction(shard.batches(), id, rules, MAX_KEYS, bytes -> pace.take(bytes) && !isMoving(id));
         busy = 1;
         try {
             Round round;
@@ -128,7 +129,7 @@ public final class Compactions implements AutoCloseable {
                 round = compaction.run(shard.nowMillis());
                 records.addAndGet(round.records());
                 rounds.addAndGet(round.records() > 0 ? 1 : 0);
-            } while (round.more() && !thread.isShutdown());
+            } while (round.more() && !thread.isShutdown() && !isMoving(id));
             if (round.damaged() > 0) {
                 LOG.warn(
                         "Compaction of {} is incomplete: {} extents cannot be read from any replica; will retry in {}",
@@ -147,6 +148,11 @@ public final class Compactions implements AutoCloseable {
         } finally {
             busy = 0;
         }
+    }
+
+    /** A reassignment is cancelled if records change that it has copied. */
+    private boolean isMoving(PartitionId id) {
+        return image.get().layout().isReassigning(id);
     }
 
     private boolean isWaiting(PartitionId id) {

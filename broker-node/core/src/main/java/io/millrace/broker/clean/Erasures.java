@@ -4,12 +4,17 @@ import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.Retry;
+import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -21,6 +26,7 @@ import io.millrace.internal.v1.ErasedToResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -31,7 +37,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Erases records of a topic for good, and waits until no replica has a byte of them on its disk. Any broker can run an
@@ -40,15 +46,14 @@ import java.util.function.Supplier;
  * <ol>
  * <li>The leader of each partition removes the records, through the log.
  * <li>Each shard concerned gets an order to delete all dead bytes from the disks. A replica that is offline finds the
- * order when it returns.
+ * order when it returns. This includes the former shards of the topic, once its reassignments have ended.
  * <li>The logs are filled with entries, so that the files and the part of the Raft log that contain copies are
  * completed and can be deleted.
  * </ol>
  *
  * All steps can be repeated, also by another broker. Thread safe; a call blocks its thread until it ends.
  */
-public record Erasures(
-        Supplier<ClusterImage> image, ShardCommands commands, InstantSource wallClock, LongSupplier nanos) {
+public record Erasures(MetadataShard metadata, ShardCommands commands, InstantSource wallClock, LongSupplier nanos) {
 
     private static final Duration CALL = Duration.ofSeconds(30);
     private static final Duration PROGRESS_CALL = Duration.ofSeconds(5);
@@ -117,36 +122,69 @@ public record Erasures(
             records += one.records();
         }
         SortedMap<Integer, Long> orders = new TreeMap<>();
+        Topic now = Partitions.asOf(endReassignments(topic, listener), topic);
         for (int number : numbers) {
-            orders.computeIfAbsent(Partitions.shardOf(topic, number), shard -> order(shard, topic));
+            orders.computeIfAbsent(Partitions.shardOf(now, number), shard -> order(shard, topic));
         }
+        now.formerShards().forEach(former -> orders.computeIfAbsent(former, shard -> order(shard, topic)));
         Wait waiting = new Wait(topic, orders, numbers.size(), records, listener);
         return new Receipt(erased, waiting.run());
     }
 
+    /**
+     * Ends the reassignments that may have copied erased records, and waits until both shards have deleted their
+     * surplus rows. Later ones copy none of those records.
+     *
+     * @return metadata that names every shard which has had the records
+     */
+    private ClusterImage endReassignments(Topic topic, Listener listener) {
+        if (metadata.image().formats() < Formats.THIRD) {
+            return metadata.image();
+        }
+        for (Reassignment one :
+                metadata.scale().confirmedImage().layout().reassignments().values()) {
+            if (one.hasTopic(topic.id())) {
+                metadata.scale().cancel(one.id(), "Records of topic " + topic.name() + " were erased.");
+                awaitEnd(one, topic, listener);
+            }
+        }
+        return metadata.image();
+    }
+
+    private void awaitEnd(Reassignment reassignment, Topic topic, Listener listener) {
+        long deadline = nanos.getAsLong() + LONGEST.toNanos();
+        Retry retry = commands.leaders().retry(reassignment.source());
+        while (metadata.image().layout().reassignment(reassignment.id()) != null) {
+            checkNotCancelled(topic, listener);
+            if (deadline - nanos.getAsLong() <= 0) {
+                throw Faults.unknown(
+                        ErrorCode.DEADLINE_EXCEEDED,
+                        topic.resource(),
+                        "The records are erased, but shard " + reassignment.source() + " or " + reassignment.target()
+                                + " may have a copy from a reassignment. Run the erasure again when both have a leader.");
+            }
+            retry.await(deadline - nanos.getAsLong());
+        }
+    }
+
     private Erased erase(
             Topic topic, int number, Target target, int done, int partitions, long before, Listener listener) {
-        int shard = Partitions.shardOf(topic, number);
         EraseStepRequest.Builder request = EraseStepRequest.newBuilder()
-                .setShard(shard)
                 .setTopicId(IdBytes.of(topic.id()))
                 .setNumber(number)
                 .setOffset(target.offset());
         if (target.key() != null) {
             request.setHasKey(true).setKey(ByteString.copyFrom(target.key()));
         }
-        LeaderClient leaders = commands.leaders();
+
         long next = 0;
         long end = -1;
         long records = 0;
         long bytes = 0;
         while (end < 0 || next < end) {
             checkNotCancelled(topic, listener);
-            EraseStepResponse part = leaders.call(
-                    shard,
-                    leaders.failover(nanos.getAsLong() + CALL.toNanos()),
-                    PeerServiceGrpc.getEraseStepMethod(),
-                    request.setFrom(next).setEnd(end).build());
+            EraseStepResponse part = step(
+                    new PartitionId(topic.id(), number), request.setFrom(next).setEnd(end));
             next = part.getNext();
             end = part.getEnd();
             records += part.getRecords();
@@ -154,6 +192,19 @@ public record Erasures(
             listener.progress(new Progress(done, partitions, before + records, 0, 0));
         }
         return new Erased(number, end, records, bytes);
+    }
+
+    private EraseStepResponse step(PartitionId partition, EraseStepRequest.Builder request) {
+        long deadline = nanos.getAsLong() + CALL.toNanos();
+        return commands.router().run(deadline, image -> {
+            int shard = Partitions.shardOf(image, partition);
+            return commands.leaders()
+                    .call(
+                            shard,
+                            commands.router().policy(new Route(shard, image), deadline),
+                            PeerServiceGrpc.getEraseStepMethod(),
+                            request.setShard(shard).build());
+        });
     }
 
     private static void checkNotCancelled(Topic topic, Listener listener) {
@@ -166,11 +217,20 @@ public record Erasures(
     }
 
     private long order(int shard, Topic topic) {
-        return execute(shard, new ShardCommand.OrderErasure(), topic).raftIndex();
+        var ordered = execute(shard, new ShardCommand.OrderErasure(), topic);
+        return ordered == null ? Long.MAX_VALUE : ordered.raftIndex();
     }
 
-    private <R extends CommandResult> R execute(int shard, ShardCommand<R> command, Topic topic) {
-        return commands.execute(shard, command, topic.resource(), nanos.getAsLong() + CALL.toNanos());
+    /** Returns null if the shard was removed. Its replicas are clean when they are deleted. */
+    private <R extends CommandResult> @Nullable R execute(int shard, ShardCommand<R> command, Topic topic) {
+        try {
+            return commands.execute(shard, command, topic.resource(), nanos.getAsLong() + CALL.toNanos());
+        } catch (FaultException e) {
+            if (metadata.image().shards().containsKey(shard)) {
+                throw e;
+            }
+            return null;
+        }
     }
 
     private record Seat(int shard, int broker) {}
@@ -245,9 +305,14 @@ public record Erasures(
         private List<Seat> seats() {
             List<Seat> seats = new ArrayList<>();
             for (int shard : orders.keySet()) {
-                ShardEntry entry = image.get().shards().get(shard);
+                ShardEntry entry = metadata.image().shards().get(shard);
                 if (entry != null) {
                     entry.replicas().forEach(broker -> seats.add(new Seat(shard, broker)));
+                } else {
+                    // The metadata does not say where a removed shard was.
+                    metadata.image().brokers().values().stream()
+                            .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
+                            .forEach(broker -> seats.add(new Seat(shard, broker.id())));
                 }
             }
             return seats;
@@ -256,7 +321,7 @@ public record Erasures(
         /** Writes entries to the logs. A log without new entries would keep its last entries for ever. */
         private void fill(int round) {
             for (int shard : orders.keySet()) {
-                ShardEntry entry = image.get().shards().get(shard);
+                ShardEntry entry = metadata.image().shards().get(shard);
                 boolean isReplicated = entry != null && entry.replicas().size() > 1;
                 if (clean.keySet().stream()
                                 .filter(seat -> seat.shard() == shard)

@@ -3,8 +3,10 @@ package io.millrace.broker.clean;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.RatePace;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -20,14 +22,16 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.clean.Pace;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Erases records in the shards that this broker leads, and reports the progress of its replicas. Thread safe; calls
  * block.
  */
-public record OwnErasures(OpenShards shards, LongSupplier nanos) {
+public record OwnErasures(OpenShards shards, Supplier<ClusterImage> image, LongSupplier nanos) {
     /** Maximum duration of one step, whose answer reports the progress. */
     private static final Duration STEP = Duration.ofSeconds(2);
 
@@ -60,8 +64,7 @@ public record OwnErasures(OpenShards shards, LongSupplier nanos) {
         }
         PartitionStatus status = shard.partition(id);
         if (status == null) {
-            throw Faults.failed(
-                    ErrorCode.UNKNOWN_PARTITION, "partition/" + id, "The partition does not exist in this shard.");
+            throw shard.reassignments().absent(id).asException();
         }
         if (target.key() == null && (target.offset() < 0 || target.offset() >= status.logEnd())) {
             throw Faults.failed(
@@ -98,6 +101,12 @@ public record OwnErasures(OpenShards shards, LongSupplier nanos) {
      * there are checkpoints for other brokers, which may contain bytes that the replica's own files do not.
      */
     private long erasedTo(int shardId) {
+        if (ShardChanges.wasRemoved(image.get(), shardId)) {
+            return shards.ids().contains(shardId)
+                            || Files.exists(shards.paths(shardId).directory())
+                    ? -1
+                    : Long.MAX_VALUE;
+        }
         long erased = shards.required(shardId).files().erasedTo();
         return shards.checkpoints(shardId).isEmpty() ? erased : -1;
     }

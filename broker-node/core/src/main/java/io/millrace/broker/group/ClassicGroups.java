@@ -5,11 +5,12 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.coordinator.LeaderTerm;
+import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
-import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
@@ -24,14 +25,14 @@ import io.millrace.replication.state.row.MembersRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,13 +57,13 @@ public record ClassicGroups(
     private static final int METADATA_AT_ONCE = 16 << 10;
 
     /**
-     * A group in its home shard, in a term in which this broker leads it.
+     * A group in its home shard, while this broker serves its slot.
      *
      * @param members as stored; their generation is not below any owner epoch of the group's positions
      */
-    public record Opened(LeaderTerm term, UUID id, QualifiedName name, MembersRow.Stored members) {
+    public record Opened(Tenure tenure, UUID id, QualifiedName name, MembersRow.Stored members) {
         public Shard home() {
-            return term.shard();
+            return tenure.term().shard();
         }
 
         /** Whether the group was not deleted, and had no native members since. */
@@ -105,7 +106,7 @@ public record ClassicGroups(
      */
     public @Nullable Opened open(QualifiedName name, boolean create, long deadlineNanos) {
         Shard home = partitions.shard(partitions.home(name));
-        LeaderTerm term = new LeaderTerm(home, home.leadership().term());
+        Tenure tenure = Tenure.of(new LeaderTerm(home, home.leadership().term()), name);
         Group group = home.groups().get(name.key());
         if (group == null) {
             if (!create) {
@@ -127,7 +128,7 @@ public record ClassicGroups(
         if (members == null && !create) {
             return null;
         }
-        return new Opened(term, group.id(), name, members == null ? convert(home, group, deadlineNanos) : members);
+        return new Opened(tenure, group.id(), name, members == null ? convert(home, group, deadlineNanos) : members);
     }
 
     /** Returns whether a group exists and is a classic one. Faults: those of its home shard. */
@@ -140,7 +141,9 @@ public record ClassicGroups(
     public boolean hasPositions(QualifiedName name, long deadlineNanos) {
         Group group = partitions.shard(partitions.home(name)).groups().get(name.key());
         return group != null
-                && !positions(group.id(), dataShards(), deadlineNanos).isEmpty();
+                && !positions
+                        .read(group.id(), ClusterImage::servingShards, false, deadlineNanos)
+                        .isEmpty();
     }
 
     /** Makes a group without members a classic one. */
@@ -174,7 +177,7 @@ public record ClassicGroups(
 
     /** Positions refuse generations below their owner epochs. */
     private long highestEpoch(UUID group, long deadlineNanos) {
-        return positions(group, groups.dataShards(), deadlineNanos).stream()
+        return positions.read(group, ClusterImage::servingShards, false, deadlineNanos).stream()
                 .mapToLong(PositionStanding::ownerEpoch)
                 .max()
                 .orElse(0);
@@ -201,37 +204,43 @@ public record ClassicGroups(
      * @throws io.millrace.error.FaultException FENCED: a position has an owner epoch above the generation;
      *     METADATA_TOO_LARGE, UNKNOWN_PARTITION, NOT_LEADER, or those of a write
      */
-    public void store(
-            Opened group, int shard, long generation, List<ShardCommand.StoredPosition> stored, long deadlineNanos) {
-        store(group, shard, generation, stored, command -> command, deadlineNanos);
+    public void store(Opened group, long generation, List<ShardCommand.StoredPosition> stored, long deadlineNanos) {
+        store(group, generation, stored, command -> command, deadlineNanos);
     }
 
     /** As the other method, with commands that wrap the positions, such as those of a transaction. */
     public void store(
             Opened group,
-            int shard,
             long generation,
             List<ShardCommand.StoredPosition> stored,
             Function<ShardCommand.StorePositions, ShardCommand<?>> wrap,
             long deadlineNanos) {
-        for (List<ShardCommand.StoredPosition> some : entries(stored)) {
-            try {
-                execute(
-                        group,
-                        shard,
-                        wrap.apply(new ShardCommand.StorePositions(group.id(), generation, some)),
-                        deadlineNanos);
-            } finally {
-                if (group.isDeleted()) {
-                    // The deletion may have passed this shard before the positions were written.
-                    List<PartitionId> written = some.stream()
-                            .map(ShardCommand.StoredPosition::partition)
-                            .toList();
-                    execute(group, shard, new ShardCommand.DropPositions(group.id(), written), deadlineNanos);
-                }
+        Set<PartitionId> written = new HashSet<>();
+        try {
+            var unused = commands.router().run(deadlineNanos, image -> {
+                requireCoordinator(group);
+                stored.stream()
+                        .filter(one -> !written.contains(one.partition()))
+                        .collect(Collectors.groupingBy(one -> Partitions.shardOf(image, one.partition())))
+                        .forEach((shard, all) -> entries(all).forEach(some -> {
+                            ShardCommand<?> command =
+                                    wrap.apply(new ShardCommand.StorePositions(group.id(), generation, some));
+                            execute(group, new Route(shard, image), command, deadlineNanos);
+                            some.forEach(one -> written.add(one.partition()));
+                        }));
+                return true;
+            });
+        } finally {
+            if (!group.tenure().wasFenced() && group.isDeleted()) {
+                // The deletion may have passed a shard before the positions were written.
+                drop(group, Lists.transform(stored, ShardCommand.StoredPosition::partition), deadlineNanos);
             }
         }
-        if (!group.term().isCurrent()) {
+        requireCoordinator(group);
+    }
+
+    private static void requireCoordinator(Opened group) {
+        if (!group.tenure().isCurrent()) {
             // The next coordinator may have found no positions, and may have deleted the group as unused.
             throw Faults.unknown(
                     ErrorCode.NOT_LEADER,
@@ -256,33 +265,37 @@ public record ClassicGroups(
         return entries;
     }
 
-    private void execute(Opened group, int shard, ShardCommand<?> command, long deadlineNanos) {
-        commands.execute(shard, command, GroupName.resource(group.name()), deadlineNanos);
+    private void execute(Opened group, Route route, ShardCommand<?> command, long deadlineNanos) {
+        commands.execute(route, command, GroupName.resource(group.name()), deadlineNanos);
     }
 
     /** Deletes positions of a group. */
     public void drop(Opened group, Collection<PartitionId> dropped, long deadlineNanos) {
-        ClusterImage image = partitions.image();
-        Map<Integer, List<PartitionId>> byShard = new HashMap<>();
-        for (PartitionId one : dropped) {
-            Topic topic = image.topic(one.topic());
-            if (topic != null) {
-                byShard.computeIfAbsent(Partitions.shardOf(topic, one.number()), shard -> new ArrayList<>())
-                        .add(one);
-            }
-        }
-        byShard.forEach((shard, all) -> Lists.partition(all, POSITIONS_AT_ONCE)
-                .forEach(some ->
-                        execute(group, shard, new ShardCommand.DropPositions(group.id(), some), deadlineNanos)));
+        var unused = commands.router().run(deadlineNanos, image -> {
+            dropped.stream()
+                    .filter(one -> image.topic(one.topic()) != null)
+                    .collect(Collectors.groupingBy(one -> Partitions.shardOf(image, one)))
+                    .forEach((shard, all) -> Lists.partition(all, POSITIONS_AT_ONCE)
+                            .forEach(some -> execute(
+                                    group,
+                                    new Route(shard, image),
+                                    new ShardCommand.DropPositions(group.id(), some),
+                                    deadlineNanos)));
+            return true;
+        });
     }
 
     /**
-     * As the other method, by name; returns none if the group does not exist. Faults: also those of its home shard.
+     * Returns the positions of a group in some shards; none if it does not exist. Faults: also those of its home shard.
      *
      * @param isStable whether a former leader must not answer. It may lack the offsets of a transaction
      */
     public List<PositionStanding> positions(
-            Caller caller, String name, Collection<Integer> shards, boolean isStable, long deadlineNanos) {
+            Caller caller,
+            String name,
+            Function<ClusterImage, Collection<Integer>> shards,
+            boolean isStable,
+            long deadlineNanos) {
         check(caller, Operation.DESCRIBE, name);
         QualifiedName qualified = caller.qualify(name);
         Shard home = partitions.shard(partitions.home(qualified));
@@ -298,31 +311,6 @@ public record ClassicGroups(
         if (group == null) {
             return List.of();
         }
-        return confirms
-                ? collect(group.id(), positions.confirmed(shards, group.id(), deadlineNanos), deadlineNanos)
-                : positions(group.id(), shards, deadlineNanos);
-    }
-
-    /**
-     * Returns the positions of a group in some shards.
-     *
-     * @throws io.millrace.error.FaultException the fault of a leader that does not answer
-     */
-    public List<PositionStanding> positions(UUID group, Collection<Integer> shards, long deadlineNanos) {
-        return collect(group, positions.all(shards, group, deadlineNanos), deadlineNanos);
-    }
-
-    private List<PositionStanding> collect(
-            UUID group, Map<Integer, CompletableFuture<List<PositionStanding>>> reads, long deadlineNanos) {
-        List<PositionStanding> all = new ArrayList<>();
-        for (CompletableFuture<List<PositionStanding>> one : reads.values()) {
-            all.addAll(Waiting.await(one, GroupName.resource(group.toString()), deadlineNanos, nanos));
-        }
-        return all;
-    }
-
-    /** Returns all shards that may contain positions. */
-    public List<Integer> dataShards() {
-        return groups.dataShards();
+        return positions.read(group.id(), shards, confirms, deadlineNanos);
     }
 }

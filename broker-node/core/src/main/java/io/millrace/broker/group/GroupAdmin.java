@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
@@ -24,9 +25,7 @@ import io.millrace.replication.state.Subscription;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -104,15 +103,13 @@ public record GroupAdmin(
                     "A share group has no committed offsets. Use kafka-share-groups.sh --reset-offsets, or rewind its queue.");
         }
         PositionOrder.Kind kind = dryRun ? PositionOrder.Kind.PLAN_RESET : PositionOrder.Kind.RESET;
-        Map<Integer, List<PositionOrder>> orders = new TreeMap<>();
+        List<PositionOrder> orders = new ArrayList<>();
         ClusterImage image = partitions.image();
         for (PartitionId partition : selected(caller, known, selection, deadlineNanos)) {
             Topic topic = image.topic(partition.topic());
             if (topic != null) {
                 caller.requireTopic(Operation.READ, topic.name());
-                orders.computeIfAbsent(
-                                topic.partitions().get(partition.number()).shard(), shard -> new ArrayList<>())
-                        .add(new PositionOrder(partition, start, value, kind));
+                orders.add(new PositionOrder(partition, start, value, kind));
             }
         }
         List<Reset> results = new ArrayList<>(
@@ -124,7 +121,7 @@ public record GroupAdmin(
         return results;
     }
 
-    private List<Reset> reset(HomeGroup known, Map<Integer, List<PositionOrder>> orders, long deadlineNanos) {
+    private List<Reset> reset(HomeGroup known, List<PositionOrder> orders, long deadlineNanos) {
         List<Reset> results = carryOut(known, orders, deadlineNanos);
         List<Held> taken = results.stream()
                 .map(Reset::standing)
@@ -136,15 +133,13 @@ public record GroupAdmin(
         return results;
     }
 
-    private List<Reset> carryOut(HomeGroup known, Map<Integer, List<PositionOrder>> orders, long deadlineNanos) {
+    private List<Reset> carryOut(HomeGroup known, List<PositionOrder> orders, long deadlineNanos) {
         ClusterImage image = partitions.image();
         List<Reset> results = new ArrayList<>();
-        orders.forEach((shard, some) -> {
-            for (PositionStanding one : positions.carryOut(shard, known.id(), some, deadlineNanos)) {
-                Topic topic = image.topic(one.partition().topic());
-                results.add(new Reset(topic == null ? one.partition().topic().toString() : topic.name(), one));
-            }
-        });
+        for (PositionStanding one : positions.carryOut(known.id(), orders, () -> deadlineNanos)) {
+            Topic topic = image.topic(one.partition().topic());
+            results.add(new Reset(topic == null ? one.partition().topic().toString() : topic.name(), one));
+        }
         return results;
     }
 
@@ -256,9 +251,13 @@ public record GroupAdmin(
                 && members.isIdle()
                 && known.home().groups().settings(known.id()).isEmpty()
                 && !(ShareGroups.isShare(members) && shares.hasQueues(known.name()))
-                && groups.dataShards().stream()
-                        .allMatch(shard ->
-                                positions.all(shard, known.id(), deadlineNanos).isEmpty())
+                && commands.router()
+                        .run(
+                                deadlineNanos,
+                                image -> image.servingShards().stream()
+                                        .allMatch(shard -> positions
+                                                .all(new Route(shard, image), known.id(), deadlineNanos)
+                                                .isEmpty()))
                 // A native member may have joined, which owns no partition yet.
                 && Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos) == null;
     }
@@ -270,12 +269,16 @@ public record GroupAdmin(
         if (ShareGroups.isShare(classic.members(known, deadlineNanos))) {
             shares.deleteQueues(known.name(), deadlineNanos);
         }
-        for (int shard : groups.dataShards()) {
-            if (shard != known.home().id()) {
-                var unused = commands.execute(shard, new ShardCommand.DropGroup(id), resource, deadlineNanos);
+
+        var unused = commands.router().run(deadlineNanos, image -> {
+            int home = image.homeShard(known.name());
+            for (int shard : image.servingShards()) {
+                if (shard != home) {
+                    commands.execute(new Route(shard, image), new ShardCommand.DropGroup(id), resource, deadlineNanos);
+                }
             }
-        }
-        change(known, new ShardCommand.DropGroup(id), deadlineNanos);
+            return commands.execute(new Route(home, image), new ShardCommand.DropGroup(id), resource, deadlineNanos);
+        });
         LOG.info("Deleted group {} (id {})", known.name(), id);
     }
 

@@ -8,6 +8,7 @@ import io.millrace.broker.coordinator.CoordinatorRuntime;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.LocalShards;
+import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.group.state.GroupEvent;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.Held;
@@ -250,17 +251,25 @@ public final class GroupCoordinator {
         }
     }
 
-    /** Returns the live group, creating it if needed; null: this broker no longer leads the home shard. */
+    /** Returns the live group, creating it if needed; null: this broker no longer serves its slot. */
     private @Nullable LiveGroup live(Shard home, Group group) {
         LeaderTerm term = runtime.term(home);
         return term == null ? null : live(term, group);
     }
 
-    private LiveGroup live(LeaderTerm term, Group group) {
+    private @Nullable LiveGroup live(LeaderTerm term, Group group) {
+        LiveGroup known = live.get(group.id());
+        if (known != null && !known.tenure.isCurrent()) {
+            retire(known);
+        }
+        Tenure tenure = Tenure.of(term, QualifiedName.ofKey(group.name()));
+        if (tenure.wasFenced()) {
+            return null;
+        }
         return live.computeIfAbsent(
                 group.id(),
                 id -> new LiveGroup(
-                        group, term, sessionNanos, thread, partitions, positions, memory.open(), this::retire));
+                        group, tenure, sessionNanos, thread, partitions, positions, memory.open(), this::retire));
     }
 
     private void retire(LiveGroup group) {
@@ -283,9 +292,19 @@ public final class GroupCoordinator {
         }
 
         @Override
+        public CompletableFuture<?> reload(LeaderTerm term) {
+            retireEnded();
+            return load(term);
+        }
+
+        @Override
         public void unload(LeaderTerm term) {
+            retireEnded();
+        }
+
+        private void retireEnded() {
             live.values().stream()
-                    .filter(group -> group.term.equals(term))
+                    .filter(group -> !group.tenure.isCurrent())
                     .toList()
                     .forEach(GroupCoordinator.this::retire);
         }

@@ -53,7 +53,8 @@ public record GroupCore(
             LongSupplier nanos,
             RandomGenerator random) {
         LedPositions led = new LedPositions(partitions, fetches, nanos);
-        GroupPositions positions = new GroupPositions(new PositionCalls(commands.leaders(), led), blocking, nanos);
+        GroupPositions positions =
+                new GroupPositions(commands.router(), new PositionCalls(commands.router(), led), blocking, nanos);
         ClassicLink link = new ClassicLink(nanos);
         GroupMemory memory = new GroupMemory(bytesInFlight, nanos);
         GroupCoordinator coordinator = new GroupCoordinator(

@@ -205,14 +205,21 @@ public record GroupInspector(
             HomeGroup known, Map<Integer, Fault> silent, long deadlineNanos) {
         // Keeps the order of the answers. Each of them is sorted, so the final sort is fast.
         Map<PartitionId, PositionStanding> standings = new LinkedHashMap<>();
-        positions.all(groups.dataShards(), known.id(), deadlineNanos).forEach((shard, answer) -> {
-            try {
-                Waiting.await(answer, known.resource(), deadlineNanos, nanos)
-                        .forEach(one -> standings.put(one.partition(), one));
-            } catch (FaultException e) {
-                silent.put(shard, e.fault());
-            }
-        });
+        ClusterImage image;
+        do {
+            image = partitions.image();
+            silent.clear();
+            positions
+                    .all(image, image.servingShards(), known.id(), deadlineNanos)
+                    .forEach((shard, answer) -> {
+                        try {
+                            Waiting.await(answer, known.resource(), deadlineNanos, nanos)
+                                    .forEach(one -> standings.put(one.partition(), one));
+                        } catch (FaultException e) {
+                            silent.put(shard, e.fault());
+                        }
+                    });
+        } while (!silent.isEmpty() && commands.router().mayRepeat(image, deadlineNanos));
         for (Subscription one : known.home().groups().subscriptions(known.id())) {
             Topic topic = partitions.image().topic(known.name().namespace().qualify(one.topic()));
             if (topic != null) {

@@ -1,7 +1,17 @@
 package io.millrace.broker.group;
 
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.Retry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.GroupName;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.PartitionId;
@@ -16,8 +26,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param executor runs calls that block
  */
-record GroupPositions(PositionCalls calls, Executor executor, LongSupplier nanos) {
+record GroupPositions(Router router, PositionCalls calls, Executor executor, LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupPositions.class);
 
     /** Maximum number of orders in one call, so that an entry's header stays small. */
@@ -38,12 +51,11 @@ record GroupPositions(PositionCalls calls, Executor executor, LongSupplier nanos
      * Creates positions. Returns at once; {@code made} is called once, from another thread, with the created positions
      * and the faults.
      */
-    void open(UUID group, Map<Integer, List<PositionOrder>> orders, Consumer<List<PositionStanding>> made) {
+    void open(UUID group, List<PositionOrder> orders, Consumer<List<PositionStanding>> made) {
         executor.execute(() -> {
             List<PositionStanding> all = new ArrayList<>();
             try {
-                orders.forEach(
-                        (shard, some) -> all.addAll(carryOut(shard, group, some, nanos.getAsLong() + OPEN_NANOS)));
+                all.addAll(carryOut(group, orders, () -> nanos.getAsLong() + OPEN_NANOS));
             } finally {
                 made.accept(all);
             }
@@ -54,12 +66,12 @@ record GroupPositions(PositionCalls calls, Executor executor, LongSupplier nanos
      * Measures the lag of a group. Returns at once; {@code known} is called once, from another thread, with the number
      * of unread records of each partition whose leader answers.
      */
-    void lags(UUID group, Collection<Integer> shards, Consumer<Map<PartitionId, Long>> known) {
+    void lags(UUID group, ClusterImage image, Collection<Integer> shards, Consumer<Map<PartitionId, Long>> known) {
         executor.execute(() -> {
             Map<PartitionId, Long> lags = new HashMap<>();
             for (int shard : shards) {
                 try {
-                    all(shard, group, nanos.getAsLong() + OPEN_NANOS)
+                    all(new Route(shard, image), group, nanos.getAsLong() + OPEN_NANOS)
                             .forEach(one -> lags.put(one.partition(), one.lag().records()));
                 } catch (FaultException e) {
                     LOG.debug("Failed to get the lag of group {} in shard {}: {}", group, shard, e.getMessage());
@@ -69,13 +81,47 @@ record GroupPositions(PositionCalls calls, Executor executor, LongSupplier nanos
         });
     }
 
-    /** Executes orders and returns their results, in the same order. Blocks. */
-    List<PositionStanding> carryOut(int shard, UUID group, List<PositionOrder> orders, long deadlineNanos) {
+    /**
+     * Executes orders in the shards of their partitions, and returns their results in any order. Blocks.
+     *
+     * @param deadlines returns the deadline of the next shard
+     */
+    List<PositionStanding> carryOut(UUID group, List<PositionOrder> orders, LongSupplier deadlines) {
+        long deadlineNanos = deadlines.getAsLong();
+        Map<PartitionId, PositionStanding> results = new LinkedHashMap<>();
+        Retry retry = router.leaders().retry(ShardEntry.METADATA_SHARD);
+        for (List<PositionOrder> open = orders; !open.isEmpty(); ) {
+            ClusterImage image = router.partitions().image();
+            open.stream()
+                    .filter(order -> image.topic(order.partition().topic()) != null)
+                    .collect(Collectors.groupingBy(order -> Partitions.shardOf(image, order.partition())))
+                    .forEach((shard, some) -> carryOut(new Route(shard, image), group, some, deadlines.getAsLong())
+                            .forEach(one -> results.put(one.partition(), one)));
+            open = open.stream()
+                    .filter(order -> mayHaveMoved(results.get(order.partition()), image, deadlineNanos))
+                    .toList();
+            if (!open.isEmpty()) {
+                retry.await(deadlineNanos - nanos.getAsLong());
+            }
+        }
+        return List.copyOf(results.values());
+    }
+
+    private boolean mayHaveMoved(@Nullable PositionStanding result, ClusterImage used, long deadlineNanos) {
+        if (result == null || result.fault() == null || deadlineNanos - nanos.getAsLong() <= 0) {
+            return false;
+        }
+        ErrorCode code = result.fault().code();
+        return (LeaderClient.isFailover(code) || code == ErrorCode.TOPIC_NOT_READY)
+                && (used.layout().isReassigning(result.partition()) || router.mayRepeat(used, deadlineNanos));
+    }
+
+    private List<PositionStanding> carryOut(Route route, UUID group, List<PositionOrder> orders, long deadlineNanos) {
         List<PositionStanding> all = new ArrayList<>();
         for (int from = 0; from < orders.size(); from += ORDERS_AT_ONCE) {
             List<PositionOrder> some = orders.subList(from, Math.min(orders.size(), from + ORDERS_AT_ONCE));
             try {
-                all.addAll(calls.call(shard, group, some, deadlineNanos));
+                all.addAll(calls.call(route, group, some, deadlineNanos));
             } catch (FaultException e) {
                 Fault fault = e.fault();
                 some.forEach(order -> all.add(PositionStanding.failed(order.partition(), fault)));
@@ -88,20 +134,33 @@ record GroupPositions(PositionCalls calls, Executor executor, LongSupplier nanos
      * Returns all positions of the group in a shard. Blocks. @throws FaultException the fault of its leader, or that
      * there is no leader
      */
-    List<PositionStanding> all(int shard, UUID group, long deadlineNanos) {
-        return calls.call(shard, group, List.of(), deadlineNanos);
+    List<PositionStanding> all(Route route, UUID group, long deadlineNanos) {
+        return calls.call(route, group, List.of(), deadlineNanos);
     }
 
     /** Requests all positions of the group in several shards at the same time. Returns at once. */
     Map<Integer, CompletableFuture<List<PositionStanding>>> all(
-            Collection<Integer> shards, UUID group, long deadlineNanos) {
-        return each(shards, shard -> all(shard, group, deadlineNanos));
+            ClusterImage image, Collection<Integer> shards, UUID group, long deadlineNanos) {
+        return each(shards, shard -> all(new Route(shard, image), group, deadlineNanos));
     }
 
-    /** As {@link #all(Collection, UUID, long)}, from leaders that confirm their leadership first. */
-    Map<Integer, CompletableFuture<List<PositionStanding>>> confirmed(
-            Collection<Integer> shards, UUID group, long deadlineNanos) {
-        return each(shards, shard -> calls.confirmed(shard, group, deadlineNanos));
+    /**
+     * Returns the positions of a group in some shards. Blocks.
+     *
+     * @param isConfirmed whether the leaders confirm their leadership first
+     * @throws FaultException the fault of a leader that does not answer
+     */
+    List<PositionStanding> read(
+            UUID group, Function<ClusterImage, Collection<Integer>> shards, boolean isConfirmed, long deadlineNanos) {
+        return router.run(deadlineNanos, image -> {
+            var reads = isConfirmed
+                    ? each(shards.apply(image), shard -> calls.confirmed(new Route(shard, image), group, deadlineNanos))
+                    : all(image, shards.apply(image), group, deadlineNanos);
+            return reads.values().stream()
+                    .flatMap(one ->
+                            Waiting.await(one, GroupName.resource(group.toString()), deadlineNanos, nanos).stream())
+                    .toList();
+        });
     }
 
     private Map<Integer, CompletableFuture<List<PositionStanding>>> each(

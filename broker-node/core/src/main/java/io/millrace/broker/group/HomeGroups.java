@@ -1,6 +1,5 @@
 package io.millrace.broker.group;
 
-import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.GroupName;
@@ -65,20 +64,12 @@ record HomeGroups(Partitions partitions) {
     /** Returns the data shards that this broker leads. */
     List<Shard> led() {
         List<Shard> led = new ArrayList<>();
-        for (int id : dataShards()) {
+        for (int id : partitions.image().servingShards()) {
             Shard home = partitions.replica(id);
             if (home != null && home.leadership().leading()) {
                 led.add(home);
             }
         }
         return led;
-    }
-
-    /** Returns the shards that contain partitions and groups. */
-    List<Integer> dataShards() {
-        return partitions.image().shards().values().stream()
-                .filter(shard -> shard.kind() == ShardEntry.Kind.DATA)
-                .map(ShardEntry::id)
-                .toList();
     }
 }

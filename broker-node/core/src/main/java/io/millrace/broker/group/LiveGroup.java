@@ -2,7 +2,7 @@ package io.millrace.broker.group;
 
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.CoordinatorThread.Timer;
-import io.millrace.broker.coordinator.LeaderTerm;
+import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.group.state.GroupAction;
 import io.millrace.broker.group.state.GroupEvent;
 import io.millrace.broker.group.state.GroupState;
@@ -26,7 +26,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A group that this broker coordinates, in one term of its home shard. It executes the actions of its
+ * A group that this broker coordinates, in one tenure of its slot. It executes the actions of its
  * {@link GroupState}. Owned by the coordinator's thread.
  */
 final class LiveGroup {
@@ -50,7 +49,7 @@ final class LiveGroup {
     private static final long MEASURE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     final Group group;
-    final LeaderTerm term;
+    final Tenure tenure;
     private final Shard home;
     private final CoordinatorThread thread;
     private final Partitions partitions;
@@ -76,7 +75,7 @@ final class LiveGroup {
     /** @param onIdle called when nothing is left to coordinate */
     LiveGroup(
             Group group,
-            LeaderTerm term,
+            Tenure tenure,
             long sessionNanos,
             CoordinatorThread thread,
             Partitions partitions,
@@ -84,8 +83,8 @@ final class LiveGroup {
             GroupMemory.Account memory,
             Consumer<LiveGroup> onIdle) {
         this.group = group;
-        this.home = term.shard();
-        this.term = term;
+        this.home = tenure.term().shard();
+        this.tenure = tenure;
         this.thread = thread;
         this.partitions = partitions;
         this.positions = positions;
@@ -224,7 +223,7 @@ final class LiveGroup {
 
     /** Updates the partitions from the metadata and from the members' subscriptions. */
     void refresh() {
-        if (isOver) {
+        if (isOver || tenure.wasFenced()) {
             return;
         }
         boolean isCurrent = partitions.isCurrent(); // read before the image, which is then at least as new
@@ -237,7 +236,7 @@ final class LiveGroup {
         if (opening != null) {
             return;
         }
-        Map<Integer, List<PositionOrder>> orders = missing(image);
+        List<PositionOrder> orders = missing(image);
         if (orders.isEmpty()) {
             return;
         }
@@ -300,7 +299,7 @@ final class LiveGroup {
                 shards.add(topic.partitions().get(partition.number()).shard());
             }
         }
-        positions.lags(group.id(), shards, lags -> thread.run(() -> on(new GroupEvent.Measured(lags))));
+        positions.lags(group.id(), image, shards, lags -> thread.run(() -> on(new GroupEvent.Measured(lags))));
         thread.after(MEASURE_NANOS, this::measure);
     }
 
@@ -333,9 +332,9 @@ final class LiveGroup {
         return topic == null || topic.state() == Topic.State.DELETING;
     }
 
-    /** Returns the orders for positions that are still missing, by shard. */
-    private Map<Integer, List<PositionOrder>> missing(ClusterImage image) {
-        Map<Integer, List<PositionOrder>> orders = new TreeMap<>();
+    /** Returns the orders for positions that are still missing. */
+    private List<PositionOrder> missing(ClusterImage image) {
+        List<PositionOrder> orders = new ArrayList<>();
         Map<String, Subscription> subscriptions = new HashMap<>();
         for (String name : state.topics()) {
             Topic topic = image.topic(qualifiedName().namespace().qualify(name));
@@ -350,8 +349,7 @@ final class LiveGroup {
                 if (subscriptions.isEmpty()) {
                     home.groups().subscriptions(group.id()).forEach(one -> subscriptions.put(one.topic(), one));
                 }
-                orders.computeIfAbsent(topic.partitions().get(number).shard(), shard -> new ArrayList<>())
-                        .add(order(partition, subscriptions.get(name)));
+                orders.add(order(partition, subscriptions.get(name)));
             }
         }
         return orders;
@@ -363,7 +361,7 @@ final class LiveGroup {
                 : new PositionOrder(partition, subscription.start(), subscription.value(), PositionOrder.Kind.OPEN);
     }
 
-    private void opened(ClusterImage image, Map<Integer, List<PositionOrder>> orders, List<PositionStanding> made) {
+    private void opened(ClusterImage image, List<PositionOrder> orders, List<PositionStanding> made) {
         List<GroupEvent.OpenPartition> now = new ArrayList<>();
         for (PositionStanding one : made) {
             Topic topic = image.topic(one.partition().topic());
@@ -373,7 +371,7 @@ final class LiveGroup {
             }
         }
         on(new GroupEvent.Opened(now));
-        int wanted = orders.values().stream().mapToInt(List::size).sum();
+        int wanted = orders.size();
         if (now.size() == wanted) {
             refresh();
         } else {

@@ -5,6 +5,8 @@ import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
@@ -17,17 +19,20 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Subscription;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The Positions call between brokers, which reads and changes a group's positions in one shard. Thread safe. */
 final class PositionCalls {
+    private final Router router;
     private final LeaderClient leaders;
     private final LedPositions led;
     private final FaultCodec faults;
 
     /** Registers the handler of the call. */
-    PositionCalls(LeaderClient leaders, LedPositions led) {
-        this.leaders = leaders;
+    PositionCalls(Router router, LedPositions led) {
+        this.router = router;
+        this.leaders = router.leaders();
         this.led = led;
         this.faults = new FaultCodec(leaders.self());
         leaders.handlers().register(PeerServiceGrpc.getPositionsMethod(), this::handle);
@@ -37,32 +42,37 @@ final class PositionCalls {
         if (request.getBarrier()) {
             led.awaitBarrier(request.getShard(), deadlineNanos);
         }
-        return encode(led.answer(
-                request.getShard(), IdBytes.requested(request.getGroupId()), orders(request), deadlineNanos));
+        Route route = new Route(request.getShard(), request.getMetadataVersion());
+        return encode(answer(route, IdBytes.requested(request.getGroupId()), orders(request), deadlineNanos));
+    }
+
+    private List<PositionStanding> answer(Route route, UUID group, List<PositionOrder> orders, long deadlineNanos) {
+        Supplier<List<PositionStanding>> answer = () -> led.answer(route.shard(), group, orders, deadlineNanos);
+        return orders.isEmpty() ? router.covering(route, shard -> answer.get()) : answer.get();
     }
 
     /** Returns all positions of a group in a shard, from a leader that has confirmed its leadership. */
-    List<PositionStanding> confirmed(int shard, UUID group, long deadlineNanos) {
-        return decode(leaders.call(
-                shard,
-                leaders.failover(deadlineNanos).withShortAttempts(),
-                PeerServiceGrpc.getPositionsMethod(),
-                encode(shard, group, List.of()).toBuilder().setBarrier(true).build()));
+    List<PositionStanding> confirmed(Route route, UUID group, long deadlineNanos) {
+        PositionsRequest request =
+                encode(route, group, List.of()).toBuilder().setBarrier(true).build();
+        return decode(router.call(route, PeerServiceGrpc.getPositionsMethod(), request, deadlineNanos));
     }
 
     /** Runs {@link LedPositions#answer} at the leader of the shard. */
-    List<PositionStanding> call(int shard, UUID group, List<PositionOrder> orders, long deadlineNanos) {
+    List<PositionStanding> call(Route route, UUID group, List<PositionOrder> orders, long deadlineNanos) {
         return leaders.call(
-                shard,
-                leaders.failover(deadlineNanos).withShortAttempts(),
-                () -> led.answer(shard, group, orders, deadlineNanos),
+                route.shard(),
+                router.policy(route, deadlineNanos).withShortAttempts(),
+                () -> answer(route, group, orders, deadlineNanos),
                 (broker, deadline) -> decode(leaders.callBroker(
-                        broker, PeerServiceGrpc.getPositionsMethod(), encode(shard, group, orders), deadline)));
+                        broker, PeerServiceGrpc.getPositionsMethod(), encode(route, group, orders), deadline)));
     }
 
-    private static PositionsRequest encode(int shard, UUID group, List<PositionOrder> orders) {
-        PositionsRequest.Builder request =
-                PositionsRequest.newBuilder().setShard(shard).setGroupId(IdBytes.of(group));
+    private static PositionsRequest encode(Route route, UUID group, List<PositionOrder> orders) {
+        PositionsRequest.Builder request = PositionsRequest.newBuilder()
+                .setShard(route.shard())
+                .setMetadataVersion(route.metadataVersion())
+                .setGroupId(IdBytes.of(group));
         for (PositionOrder order : orders) {
             request.addOrdersBuilder()
                     .setPartition(partition(order.partition()))

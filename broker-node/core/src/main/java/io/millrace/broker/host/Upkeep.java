@@ -5,6 +5,7 @@ import io.millrace.replication.clean.PinnedSweep;
 import io.millrace.replication.shard.ProducerSweep;
 import io.millrace.replication.shard.RetentionSweep;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.time.Time;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,6 +62,7 @@ public final class Upkeep implements AutoCloseable {
     private final LongSupplier nanos;
     private final Settings settings;
     private final BooleanSupplier isCurrent;
+    private final Predicate<PartitionId> isMoving;
     private final RatePace pace;
     private final RatePace sweepPace;
     private final RatePace deletePace;
@@ -115,12 +118,14 @@ public final class Upkeep implements AutoCloseable {
             OpenShards shards,
             Settings settings,
             BooleanSupplier isCurrent,
+            Predicate<PartitionId> isMoving,
             Time time,
             LongSupplier nanos,
             ThreadFactory threads) {
         this.shards = shards;
         this.settings = settings;
         this.isCurrent = isCurrent;
+        this.isMoving = isMoving;
         this.nanos = nanos;
         this.pace = new RatePace(settings.rewriteRate(), nanos);
         this.sweepPace = new RatePace(settings.rewriteRate(), nanos);
@@ -290,7 +295,7 @@ public final class Upkeep implements AutoCloseable {
             try {
                 if (isCurrent.getAsBoolean()) {
                     sweeps.computeIfAbsent(shard, each -> new PinnedSweep(each, sweepPace, nanos))
-                            .run();
+                            .run(isMoving);
                 }
                 sweepTrouble.remove(shard.id());
             } catch (RuntimeException e) {

@@ -26,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -297,10 +298,11 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * Returns a listener for the durations of one shard. {@code onLeadership} is notified of its leader, and
-     * {@code onDeath} of topics with new dead messages. They must not block.
+     * Returns a listener for the durations of one shard. {@code onLeadership} is notified of its leader,
+     * {@code onDeath} of topics with new dead messages, and {@code onFences} of fences. They must not block.
      */
-    public ShardListener listener(int shard, Consumer<Leadership> onLeadership, Consumer<UUID> onDeath) {
+    public ShardListener listener(
+            int shard, Consumer<Leadership> onLeadership, Consumer<UUID> onDeath, IntConsumer onFences) {
         Tags tags = tags(shard);
         Timer queued = timer(
                 "millrace.shard.queued",
@@ -332,6 +334,11 @@ public final class Metrics implements AutoCloseable {
             @Override
             public void messagesDied(UUID topic) {
                 onDeath.accept(topic);
+            }
+
+            @Override
+            public void fencesChanged() {
+                onFences.accept(shard);
             }
 
             @Override

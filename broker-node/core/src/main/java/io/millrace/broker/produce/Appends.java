@@ -293,13 +293,7 @@ public record Appends(
             var unused =
                     place.status(); // its fault is retriable, unlike that of the shard for a partition that it lacks
         }
-        Fault full = fullElsewhere(place);
-        if (full == null) {
-            full = space.refusal(place.resource(), batch.remaining());
-        }
-        if (full != null) {
-            throw full.asException();
-        }
+        requireSpace(place.shard().id(), place.resource(), batch.remaining());
         BatchHeader header = BatchValidator.verifyProduced(batch, maxBytes);
         if (header.isTransactional() != isInTransaction) {
             throw new InvalidBatchException(
@@ -352,18 +346,29 @@ public record Appends(
         return new NewBatch(received.place().id(), batch, received.expectedEnd(), ids, received.anyFirstSequence());
     }
 
+    /** Throws STORAGE_FULL unless this broker and a majority of a shard's replicas have space for more records. */
+    public void requireSpace(int shard, String resource, int bytes) {
+        Fault full = fullElsewhere(shard, resource);
+        if (full == null) {
+            full = space.refusal(resource, bytes);
+        }
+        if (full != null) {
+            throw full.asException();
+        }
+    }
+
     /**
      * Returns a fault if the disks of too many other replicas are full, though this broker has space. Further appends
      * would fill those disks completely, until their brokers fail.
      */
-    private @Nullable Fault fullElsewhere(Place place) {
-        ShardEntry shard = partitions.image().shards().get(place.shard().id());
+    private @Nullable Fault fullElsewhere(int id, String resource) {
+        ShardEntry shard = partitions.image().shards().get(id);
         List<Integer> full = shard == null ? List.of() : otherDisks.blocking(shard.replicas());
         return full.isEmpty()
                 ? null
                 : Fault.of(
                         ErrorCode.STORAGE_FULL,
-                        place.resource(),
+                        resource,
                         "The disks of brokers " + full
                                 + " are full (storage.disk-reserve), and too few replicas are left"
                                 + " for a majority. Reads continue; appends resume when there is space.");

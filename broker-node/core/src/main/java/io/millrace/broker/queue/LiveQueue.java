@@ -3,6 +3,7 @@ package io.millrace.broker.queue;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.CoordinatorThread.Timer;
 import io.millrace.broker.coordinator.LeaderTerm;
+import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -29,7 +30,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -435,7 +435,8 @@ final class LiveQueue {
     }
 
     Stream<PartitionFeed> feedsOn(int shard) {
-        return feeds.values().stream().filter(feed -> feed.term().shard().id() == shard);
+        return feeds.values().stream()
+                .filter(feed -> feed.tenure().term().shard().id() == shard);
     }
 
     // ---- partitions
@@ -466,15 +467,16 @@ final class LiveQueue {
             Place place = place(known, number);
             LeaderTerm term = place == null ? null : LeaderTerm.of(place.shard());
             PartitionFeed feed = feeds.get(number);
-            if (feed != null && !feed.term().equals(term)) {
+            if (feed != null
+                    && (!feed.tenure().term().equals(term) || feed.tenure().wasFenced())) {
                 feed.close();
                 remove(feed);
                 feed = null;
                 isMoved = true;
             }
-            if (feed == null && term != null && isTended()) {
+            if (feed == null && place != null && term != null && isTended()) {
                 PartitionFeed fresh =
-                        new PartitionFeed(this, Objects.requireNonNull(place), term, thread, shared.loader());
+                        new PartitionFeed(this, place, Tenure.of(term, place.id()), thread, shared.loader());
                 feeds.put(number, fresh);
                 fresh.begin();
                 isMoved = true;
@@ -496,7 +498,8 @@ final class LiveQueue {
     private @Nullable Place place(Topic known, int number) {
         try {
             Place place = partitions.place(known, number);
-            return known.isGrowing() && place.shard().partition(place.id()) == null ? null : place;
+            boolean isAbsent = place.shard().table().get(place.id()) == null;
+            return isAbsent && (known.isGrowing() || !known.formerShards().isEmpty()) ? null : place;
         } catch (FaultException e) {
             return null; // another broker leads, or there is no leader
         }

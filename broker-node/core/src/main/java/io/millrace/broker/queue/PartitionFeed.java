@@ -1,7 +1,7 @@
 package io.millrace.broker.queue;
 
 import io.millrace.broker.coordinator.CoordinatorThread;
-import io.millrace.broker.coordinator.LeaderTerm;
+import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.source.AppendLease;
 import io.millrace.broker.queue.source.DelayedRecords;
@@ -38,7 +38,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers the messages of a queue on one partition, while this broker leads the partition in one term. It begins with
+ * Delivers the messages of a queue on one partition, while this broker leads the partition in one tenure. It begins with
  * the state in the rows. Each {@link #turn turn} then does all that can be done at that time. The parts do the work:
  * {@link LogScan} finds records; {@link Dispatcher} assigns them, and {@link Outbox} delivers them; {@link LeaseEnds}
  * ends their leases; {@link QueueWriter} writes the changes. All of it runs on the queues' thread, except reads of the
@@ -61,7 +61,7 @@ public final class PartitionFeed {
 
     private final LiveQueue queue;
     private final Place place;
-    private final LeaderTerm term;
+    private final Tenure tenure;
     private final boolean isStrict;
     private final CoordinatorThread thread;
     private final FeedLog log;
@@ -97,10 +97,10 @@ public final class PartitionFeed {
 
     private long wakeNanos = Leases.NEVER;
 
-    PartitionFeed(LiveQueue queue, Place place, LeaderTerm term, CoordinatorThread thread, RecordLoader loader) {
+    PartitionFeed(LiveQueue queue, Place place, Tenure tenure, CoordinatorThread thread, RecordLoader loader) {
         this.queue = queue;
         this.place = place;
-        this.term = term;
+        this.tenure = tenure;
         this.isStrict = StrictQueues.areOn(place.topic());
         this.thread = thread;
         RecordSource source = new RecordSource(place, queue.id());
@@ -119,7 +119,7 @@ public final class PartitionFeed {
         this.bodies = new JobLoader(known, log, source, writes::hole, this::turn);
         this.ends = new LeaseEnds(queue, place.resource(), log, known, writes, () -> wakeUp(thread.nanos()));
         this.outbox = new Outbox(queue, place.id().number(), known, later, rows, ends, this::ordered);
-        this.appendLease = new AppendLease(place, queue.id(), term.term(), log, thread::nanos, end -> {
+        this.appendLease = new AppendLease(place, queue.id(), tenure.term().term(), log, thread::nanos, end -> {
             writes.raiseHorizon(end);
             turn();
         });
@@ -139,8 +139,8 @@ public final class PartitionFeed {
         return requests;
     }
 
-    LeaderTerm term() {
-        return term;
+    Tenure tenure() {
+        return tenure;
     }
 
     // ---- start

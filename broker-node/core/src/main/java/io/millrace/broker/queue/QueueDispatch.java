@@ -7,6 +7,7 @@ import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.coordinator.Coordinator;
 import io.millrace.broker.coordinator.CoordinatorRuntime;
 import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -108,6 +109,12 @@ public final class QueueDispatch {
             @Override
             public void refresh() {
                 dispatch.follow(partitions.image());
+            }
+
+            @Override
+            public CompletableFuture<?> reload(LeaderTerm term) {
+                dispatch.followAll();
+                return CompletableFuture.completedFuture(null);
             }
         };
         new CoordinatorRuntime("queues", thread, shards, callbacks).start();
@@ -330,7 +337,10 @@ public final class QueueDispatch {
 
     private QueueReason unknown(Topic topic, QueueEntry entry, @Nullable LiveQueue known, int partition) {
         try {
-            var unused = partitions.place(topic, partition);
+            Place place = partitions.place(topic, partition);
+            if (place.shard().reassignments().isFenced(place.id())) {
+                return QueueReason.BEGINNING;
+            }
         } catch (FaultException e) {
             return QueueReason.LED_ELSEWHERE;
         }
@@ -399,10 +409,14 @@ public final class QueueDispatch {
                 image.shards().keySet().stream().map(partitions::leader).toList();
         if (!leadersNow.equals(leaders)) {
             leaders = leadersNow;
-            limited.in(seen).forEach(this::activateLimited);
-            List.copyOf(live.values()).forEach(LiveQueue::follow);
-            live.values().removeIf(LiveQueue::isIdle);
+            followAll();
         }
+    }
+
+    private void followAll() {
+        limited.in(seen).forEach(this::activateLimited);
+        List.copyOf(live.values()).forEach(LiveQueue::follow);
+        live.values().removeIf(LiveQueue::isIdle);
     }
 
     /** @param topic null: it was deleted */

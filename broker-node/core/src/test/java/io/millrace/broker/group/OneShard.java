@@ -6,7 +6,11 @@ import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.KeyRange;
+import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
@@ -28,6 +32,7 @@ import io.millrace.time.Time;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
@@ -97,18 +102,43 @@ final class OneShard implements AutoCloseable {
     }
 
     void commit(ClassicGroups.Opened group) {
-        groups.classic()
-                .store(group, SHARD, 1, List.of(new ShardCommand.StoredPosition(PARTITION, 0, -1, "")), deadline);
+        groups.classic().store(group, 1, List.of(new ShardCommand.StoredPosition(PARTITION, 0, -1, "")), deadline);
     }
 
     private static ClusterImage image() {
-        return ((ClusterImage.Outcome.Changed) BrokerTransitions.form(
+        ClusterImage formed = ((ClusterImage.Outcome.Changed) BrokerTransitions.form(
                         ClusterImage.EMPTY,
                         new UUID(1, 1),
                         List.of(
                                 new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),
                                 new ShardEntry(SHARD, ShardEntry.Kind.DATA, List.of(1)))))
                 .image();
+        Topic.Partition only =
+                new Topic.Partition(KeyRange.divide(1).get(0), List.of(), List.of(new Topic.Link(SHARD, 0, 0)));
+        Topic topic = new Topic(
+                PARTITION.topic(),
+                Namespace.DEFAULT,
+                "t",
+                Topic.State.LIVE,
+                Placement.RANGES,
+                1,
+                List.of(only),
+                Map.of(),
+                Map.of(),
+                List.of(),
+                Map.of());
+        return new ClusterImage(
+                formed.clusterId(),
+                formed.version(),
+                formed.brokers(),
+                formed.shards(),
+                TopicSet.of(List.of(topic)),
+                formed.slots(),
+                0,
+                formed.formats(),
+                formed.access(),
+                formed.namespaces(),
+                formed.layout());
     }
 
     @Override

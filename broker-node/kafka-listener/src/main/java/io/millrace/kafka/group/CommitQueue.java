@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,11 +27,15 @@ final class CommitQueue {
     private final Executor blocking;
     private final Writer writer;
     private final Map<Integer, Lane> lanes = new HashMap<>();
+
+    /** A partition that moves to another shard keeps its lane until that is empty, and so the order of its commits. */
+    private final Map<PartitionId, Integer> laneOf = new HashMap<>();
+
     private CompletableFuture<Void> drained = CompletableFuture.completedFuture(null);
 
-    /** Writes positions in one shard; blocks. */
+    /** Writes positions in the current shards of their partitions; blocks. */
     interface Writer {
-        void write(int shard, int generation, List<StoredPosition> positions);
+        void write(int generation, List<StoredPosition> positions);
     }
 
     private record Commit(
@@ -62,12 +67,22 @@ final class CommitQueue {
 
     /** Writes positions. The future completes on the coordinator's thread, or fails with the fault of the write. */
     CompletableFuture<Void> add(int shard, int generation, List<StoredPosition> positions) {
-        return add(shard, new Commit(generation, positions, false, writer, new CompletableFuture<>()));
+        return add(shard, generation, positions, false, writer);
     }
 
     /** As the other method, in a write of its own. */
     CompletableFuture<Void> add(int shard, int generation, List<StoredPosition> positions, Writer own) {
-        return add(shard, new Commit(generation, positions, true, own, new CompletableFuture<>()));
+        return add(shard, generation, positions, true, own);
+    }
+
+    private CompletableFuture<Void> add(
+            int shard, int generation, List<StoredPosition> positions, boolean isAlone, Writer with) {
+        List<CompletableFuture<Void>> writes = new ArrayList<>();
+        positions.stream()
+                .collect(Collectors.groupingBy(one -> laneOf.computeIfAbsent(one.partition(), any -> shard)))
+                .forEach((lane, some) ->
+                        writes.add(add(lane, new Commit(generation, some, isAlone, with, new CompletableFuture<>()))));
+        return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
     }
 
     private CompletableFuture<Void> add(int shard, Commit commit) {
@@ -87,6 +102,7 @@ final class CommitQueue {
         Commit first = lane.waiting.peek();
         if (first == null) {
             lanes.remove(shard);
+            laneOf.values().removeIf(id -> id == shard);
             if (lanes.isEmpty()) {
                 drained.complete(null);
             }
@@ -102,7 +118,7 @@ final class CommitQueue {
         thread.offload(
                 blocking,
                 () -> {
-                    first.writer().write(shard, first.generation(), List.copyOf(positions.values()));
+                    first.writer().write(first.generation(), List.copyOf(positions.values()));
                     return true;
                 },
                 (written, failure) -> {

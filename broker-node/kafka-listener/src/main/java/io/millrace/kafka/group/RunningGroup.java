@@ -112,7 +112,7 @@ final class RunningGroup {
 
     /** Whether this broker still coordinates the group, and the group was not deleted. */
     boolean isValid() {
-        return !isClosed && opened.term().isCurrent() && opened.isCurrent();
+        return !isClosed && opened.tenure().isCurrent() && opened.isCurrent();
     }
 
     /** Whether nothing is left to coordinate, and the stored state says so too. */

@@ -97,9 +97,19 @@ final class RunningGroups implements Coordinator {
     }
 
     @Override
+    public CompletableFuture<?> reload(LeaderTerm term) {
+        endOutdated();
+        return load(term);
+    }
+
+    @Override
     public void unload(LeaderTerm term) {
+        endOutdated();
+    }
+
+    private void endOutdated() {
         running.values().stream()
-                .filter(group -> group.opened.term().equals(term))
+                .filter(group -> !group.opened.tenure().isCurrent())
                 .toList()
                 .forEach(this::end);
     }
@@ -113,7 +123,7 @@ final class RunningGroups implements Coordinator {
             nextCheck.schedule(CHECK_NANOS);
         }
         for (RunningGroup one : List.copyOf(running.values())) {
-            if (!one.opened.term().isCurrent() || one.isIdle() || (one.writes.isRefused() && !one.isValid())) {
+            if (!one.opened.tenure().isCurrent() || one.isIdle() || (one.writes.isRefused() && !one.isValid())) {
                 end(one);
             } else {
                 one.removeRevoked();
@@ -218,14 +228,14 @@ final class RunningGroups implements Coordinator {
     }
 
     private RunningGroup run(Opened opened) {
-        if (!opened.term().equals(runtime.term(opened.home()))) {
+        if (!opened.tenure().term().equals(runtime.term(opened.home()))
+                || opened.tenure().wasFenced()) {
             throw RunningGroup.moved(opened.name());
         }
         CommitQueue commits = new CommitQueue(
                 thread,
                 blocking,
-                (shard, generation, positions) ->
-                        groups.store(opened, shard, generation, positions, thread.deadline(OPEN_NANOS)));
+                (generation, positions) -> groups.store(opened, generation, positions, thread.deadline(OPEN_NANOS)));
         RunningGroup group =
                 new RunningGroup(opened, limits, commits, groups.memory().open(), thread, assignors, rebalances);
         running.put(opened.name(), group);

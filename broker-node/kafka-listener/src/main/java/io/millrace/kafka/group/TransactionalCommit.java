@@ -41,9 +41,8 @@ public record TransactionalCommit(
         if (error != KafkaError.NONE) {
             return CompletableFuture.completedFuture(error);
         }
-        CommitQueue.Writer writer = (shard, ofGeneration, positions) -> groups.store(
+        CommitQueue.Writer writer = (ofGeneration, positions) -> groups.store(
                 group.opened,
-                shard,
                 ofGeneration,
                 positions,
                 offsets -> new PutPendingOffsets(transaction, producer, offsets),

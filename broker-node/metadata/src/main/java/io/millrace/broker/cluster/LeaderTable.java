@@ -104,6 +104,11 @@ public final class LeaderTable {
         listeners.forEach(Runnable::run);
     }
 
+    /** Runs the listeners although no shard has a new leader. */
+    public void notifyListeners() {
+        listeners.forEach(Runnable::run);
+    }
+
     /** Adds a listener. It runs after each change, on the thread that makes the change, and must not block or throw. */
     public void listen(Runnable listener) {
         listeners.add(listener);

@@ -12,6 +12,14 @@ public interface Coordinator {
         return CompletableFuture.completedFuture(null);
     }
 
+    /**
+     * Called when a reassignment has set or lifted a fence in a loaded shard. Drops the state whose {@link Tenure} has
+     * ended, and loads what has arrived. It is repeated as {@link #load} is.
+     */
+    default CompletableFuture<?> reload(LeaderTerm term) {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /** Drops the state of a term that has ended. Called once, before the shard's next term is loaded. */
     default void unload(LeaderTerm term) {}
 

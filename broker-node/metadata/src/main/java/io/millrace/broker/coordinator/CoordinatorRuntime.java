@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +45,7 @@ public final class CoordinatorRuntime {
             followLeadership();
             coordinator.refresh();
         });
-        shards.listen(changed);
+        shards.listen(changed, shard -> thread.run(() -> followFences(shard)));
         changed.run();
     }
 
@@ -73,14 +74,21 @@ public final class CoordinatorRuntime {
         for (Shard shard : shards.open()) {
             LeaderTerm term = LeaderTerm.of(shard);
             if (term != null && terms.putIfAbsent(shard.id(), term) == null) {
-                load(term, Level.WARN);
+                load(term, coordinator::load, Level.WARN);
             }
         }
     }
 
+    private void followFences(int shard) {
+        LeaderTerm term = terms.get(shard);
+        if (term != null && term.isCurrent()) {
+            load(term, coordinator::reload, Level.DEBUG);
+        }
+    }
+
     /** @param level of the log line for a failure; only the first failure of a term is a warning */
-    private void load(LeaderTerm term, Level level) {
-        CompletableFuture<?> loaded = CompletableFuture.completedFuture(term).thenCompose(coordinator::load);
+    private void load(LeaderTerm term, Function<LeaderTerm, CompletableFuture<?>> step, Level level) {
+        CompletableFuture<?> loaded = CompletableFuture.completedFuture(term).thenCompose(step::apply);
         thread.whenComplete(loaded, (done, failure) -> {
             if (failure != null && term.isCurrent()) {
                 LOG.atLevel(level)
@@ -91,7 +99,7 @@ public final class CoordinatorRuntime {
                                 failure.getMessage());
                 thread.after(RETRY_NANOS, () -> {
                     if (term.isCurrent()) {
-                        load(term, Level.DEBUG);
+                        load(term, step, Level.DEBUG);
                     }
                 });
             }

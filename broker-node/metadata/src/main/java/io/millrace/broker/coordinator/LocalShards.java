@@ -3,12 +3,14 @@ package io.millrace.broker.coordinator;
 import io.millrace.replication.shard.Shard;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
 /** The data shards that are open on this broker. Passes changes to all coordinator runtimes. Thread safe. */
 public final class LocalShards {
     private final Supplier<List<Shard>> open;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final List<IntConsumer> fenceListeners = new CopyOnWriteArrayList<>();
 
     /** @param open must not block */
     public LocalShards(Supplier<List<Shard>> open) {
@@ -20,11 +22,17 @@ public final class LocalShards {
         listeners.forEach(Runnable::run);
     }
 
+    /** Reports that a reassignment has set or lifted a fence in a shard. Does not block. */
+    public void fencesChanged(int shard) {
+        fenceListeners.forEach(listener -> listener.accept(shard));
+    }
+
     List<Shard> open() {
         return open.get();
     }
 
-    void listen(Runnable listener) {
+    void listen(Runnable listener, IntConsumer fenceListener) {
+        fenceListeners.add(fenceListener);
         listeners.add(listener);
     }
 }

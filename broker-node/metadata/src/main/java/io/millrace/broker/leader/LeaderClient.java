@@ -7,6 +7,7 @@ import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +70,8 @@ public final class LeaderClient {
         return RetryPolicy.of(fault -> peers != null && isFailover(fault.code()), deadlineNanos);
     }
 
-    private static boolean isFailover(ErrorCode code) {
+    /** Whether the next leader may answer a request that failed with this code. */
+    public static boolean isFailover(ErrorCode code) {
         return code == ErrorCode.NOT_LEADER
                 || code == ErrorCode.SHARD_UNAVAILABLE
                 || code == ErrorCode.STOPPING
@@ -78,6 +80,11 @@ public final class LeaderClient {
 
     /** Returns the backoff of a new operation on a shard. */
     public Retry retry(int shard) {
+        return retry(() -> shard);
+    }
+
+    /** As {@link #retry(int)}, for a partition whose shard may change. */
+    public Retry retry(IntSupplier shard) {
         return new Retry(leaders, shard);
     }
 
@@ -106,9 +113,16 @@ public final class LeaderClient {
      */
     public <T extends @Nullable Object> T call(
             int shard, RetryPolicy policy, Supplier<T> local, RemoteAttempt<T> remote) {
-        Retry retry = retry(shard);
+        return call(() -> shard, policy, local, remote);
+    }
+
+    /** As the other method, for attempts that find their partition themselves. Its shard may change between them. */
+    public <T extends @Nullable Object> T call(
+            IntSupplier shards, RetryPolicy policy, Supplier<T> local, RemoteAttempt<T> remote) {
+        Retry retry = retry(shards);
         boolean isUnknown = false;
         while (true) {
+            int shard = shards.getAsInt();
             int leader = peers == null ? self : leaders.broker(shard);
             Fault fault;
             try {
@@ -119,7 +133,7 @@ public final class LeaderClient {
             } catch (FaultException e) {
                 fault = e.fault();
                 if (!policy.isRetryable().test(fault)) {
-                    throw e;
+                    throw isUnknown && isFailover(fault.code()) ? new FaultException(unknown(fault), e) : e;
                 }
             }
             isUnknown |= fault.effect() == Effect.UNKNOWN;

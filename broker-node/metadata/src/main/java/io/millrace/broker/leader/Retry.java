@@ -11,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,17 +23,17 @@ public final class Retry {
     private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
     private final LeaderTable leaders;
-    private final int shard;
+    private final IntSupplier shard;
 
     /** The leader when the last attempt started. */
     private @Nullable Leader tried;
 
     private int count;
 
-    Retry(LeaderTable leaders, int shard) {
+    Retry(LeaderTable leaders, IntSupplier shard) {
         this.leaders = leaders;
         this.shard = shard;
-        this.tried = leaders.leader(shard);
+        this.tried = leaders.leader(shard.getAsInt());
     }
 
     /** Returns the number of retries so far. */
@@ -49,7 +50,7 @@ public final class Retry {
     public void schedule(ScheduledExecutorService executor, Runnable attempt) {
         CompletableFuture<Boolean> hasNewLeader = watchLeader();
         Runnable next = () -> {
-            tried = leaders.leader(shard);
+            tried = leaders.leader(shard.getAsInt());
             attempt.run();
         };
         Future<?> timer = executor.schedule(
@@ -79,9 +80,12 @@ public final class Retry {
             hasNewLeader.complete(false);
             Thread.currentThread().interrupt();
             throw Faults.unknown(
-                    ErrorCode.UNKNOWN_OUTCOME, "shard/" + shard, "Interrupted while waiting for a leader.", e);
+                    ErrorCode.UNKNOWN_OUTCOME,
+                    "shard/" + shard.getAsInt(),
+                    "Interrupted while waiting for a leader.",
+                    e);
         }
-        tried = leaders.leader(shard);
+        tried = leaders.leader(shard.getAsInt());
     }
 
     private long nextDelayNanos() {
@@ -95,7 +99,7 @@ public final class Retry {
         Leader before = tried;
         CompletableFuture<Boolean> hasNewLeader = new CompletableFuture<>();
         Runnable check = () -> {
-            Leader now = leaders.leader(shard);
+            Leader now = leaders.leader(shard.getAsInt());
             if (now != null && now.broker() != LeaderTable.UNKNOWN && !now.equals(before)) {
                 hasNewLeader.complete(true);
             }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /**
  * Notifies the parts of a broker of changes of leadership and metadata, and of dead messages, in the order in which the
@@ -15,6 +16,7 @@ public final class Changes {
     private final List<LeadershipListener> ofLeadership = new CopyOnWriteArrayList<>();
     private final List<Runnable> ofMetadata = new CopyOnWriteArrayList<>();
     private final List<Consumer<UUID>> ofDeaths = new CopyOnWriteArrayList<>();
+    private final List<IntConsumer> ofFences = new CopyOnWriteArrayList<>();
 
     /** Must not block. */
     public interface LeadershipListener {
@@ -32,6 +34,15 @@ public final class Changes {
     /** @param listener gets the id of a topic whose queues have new dead messages; must not block */
     public void onDeath(Consumer<UUID> listener) {
         ofDeaths.add(listener);
+    }
+
+    /** @param listener gets a shard in which a reassignment has set or lifted a fence; must not block */
+    public void onFences(IntConsumer listener) {
+        ofFences.add(listener);
+    }
+
+    public void fencesChanged(int shard) {
+        ofFences.forEach(listener -> listener.accept(shard));
     }
 
     public void messagesDied(UUID topic) {

@@ -25,8 +25,8 @@ public final class PeerServer implements AutoCloseable {
     /** Version of the protocol between brokers. */
     static final int PROTOCOL = 1;
 
-    /** The largest request carries a direct reply to an AMQP client. */
-    private static final int MAX_MESSAGE_BYTES = BrokerConfig.Limits.LARGEST_BATCH_BYTES;
+    /** The largest request is an import of a reassignment: some small extents, and then the largest one. */
+    private static final int MAX_MESSAGE_BYTES = BrokerConfig.Limits.LARGEST_BATCH_BYTES + (8 << 20);
 
     private static final int MAX_CALLS_PER_CONNECTION = 64;
 

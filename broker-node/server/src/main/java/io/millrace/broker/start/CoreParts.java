@@ -44,6 +44,9 @@ import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.reassign.Imports;
+import io.millrace.broker.reassign.ReassignmentStats;
+import io.millrace.broker.reassign.Reassignments;
 import io.millrace.broker.share.ShareQueues;
 import io.millrace.broker.transaction.NativeTransactions;
 import io.millrace.broker.transaction.ParticipantWrites;
@@ -70,6 +73,7 @@ public record CoreParts(
         Core core,
         LeaderClient leaders,
         ReplicaCheck replicaCheck,
+        Reassignments reassignments,
         ExecutorService calls,
         ExecutorService readers,
         ScheduledExecutorService timers) {
@@ -83,6 +87,7 @@ public record CoreParts(
     private static final int DECLARE_THREADS = 4;
     private static final int MANAGEMENT_THREADS = 8;
     private static final int TRANSACTION_THREADS = 32;
+    private static final int REASSIGNMENT_THREADS = 16;
 
     public static CoreParts build(Host host, ClusterRole role) {
         BrokerConfig config = host.config();
@@ -167,7 +172,7 @@ public record CoreParts(
                 nanos,
                 environment.random());
         ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
-        new OwnErasures(shards, nanos).register(role.leaders());
+        new OwnErasures(shards, view::image, nanos).register(role.leaders());
         Authentication authentication = Authentication.build(host, shared, passwords, timers);
         NamespaceAdmin namespaces = new NamespaceAdmin(shared, partitions);
         ProducerIds producerIds = new ProducerIds(shared);
@@ -201,7 +206,7 @@ public record CoreParts(
                 admission,
                 new Verification(
                         view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
-                new Erasures(view::image, toShards, environment.time(), nanos),
+                new Erasures(shared, toShards, environment.time(), nanos),
                 new Management(
                         new Clients(new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos)),
                         namespaces,
@@ -210,7 +215,27 @@ public record CoreParts(
                 authentication.clientLogins(),
                 authentication.unready());
         BrokerMetrics.core(metrics, core, role.own());
-        return new CoreParts(core, role.leaders(), replicaCheck, calls, readers, timers);
+        return new CoreParts(
+                core, role.leaders(), replicaCheck, reassignments(host, core, role.leaders()), calls, readers, timers);
+    }
+
+    private static Reassignments reassignments(Host host, Core core, LeaderClient leaders) {
+        StartedParts parts = host.parts();
+        LongSupplier nanos = host.nanos();
+        Reassignments reassignments = new Reassignments(
+                new Reassignments.Services(
+                        core.metadata(),
+                        leaders,
+                        new Imports(
+                                core.appends(), leaders, host.config().copies().rate(), nanos),
+                        core.queues().dispatch(),
+                        new ReassignmentStats(host.metrics(), nanos),
+                        nanos),
+                core.partitions().routes(),
+                new CoordinatorThread(parts.stateThread("reassignments", Time.system()), Time.system(), nanos),
+                parts.pool("reassignment-copies", REASSIGNMENT_THREADS),
+                parts.pool("reassignment-ends", REASSIGNMENT_THREADS));
+        return parts.add("reassignment tasks", reassignments.start(core.localShards()));
     }
 
     private static NativeTransactions transactions(
@@ -276,6 +301,7 @@ public record CoreParts(
     private static LocalShards localShards(Changes changes, OpenShards shards) {
         LocalShards local = new LocalShards(shards::shards);
         changes.onMetadata(local::changed);
+        changes.onFences(local::fencesChanged);
         changes.onLeadership((shard, leadership) -> local.changed());
         return local;
     }

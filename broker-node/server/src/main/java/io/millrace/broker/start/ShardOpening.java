@@ -121,7 +121,11 @@ final class ShardOpening {
         quarantineMetric(id);
         Changes changes = host.changes();
         return host.metrics()
-                .listener(id, leadership -> changes.leadershipChanged(id, leadership), changes::messagesDied);
+                .listener(
+                        id,
+                        leadership -> changes.leadershipChanged(id, leadership),
+                        changes::messagesDied,
+                        changes::fencesChanged);
     }
 
     private void quarantineMetric(int id) {

@@ -29,7 +29,15 @@ public final class StorageMaintenance {
                 host.config().limits().producerExpiry());
         parts.add(
                 "upkeep",
-                new Upkeep(shards, upkeep, role::isCurrent, time, nanos, Threads.numbered("broker-upkeep")).start());
+                new Upkeep(
+                                shards,
+                                upkeep,
+                                role::isCurrent,
+                                partition -> host.view().image().layout().isReassigning(partition),
+                                time,
+                                nanos,
+                                Threads.numbered("broker-upkeep"))
+                        .start());
         parts.add(
                 "repairs",
                 new Repairs(shards::shards, role.otherReplicas(), nanos, Threads.numbered("broker-repairs")).start());

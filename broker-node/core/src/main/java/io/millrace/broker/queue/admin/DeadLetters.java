@@ -166,7 +166,6 @@ public final class DeadLetters {
             List<Long> copied = publish(known, number, open, found.records(), to, target, deadlineNanos);
             if (!copied.isEmpty()) {
                 var unused = admin.execute(
-                        shard.id(),
                         new OnQueue(id, queue, new QueueChange.Forget(copied)),
                         known.queue().resource(),
                         deadlineNanos);

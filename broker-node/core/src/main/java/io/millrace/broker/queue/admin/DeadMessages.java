@@ -89,7 +89,6 @@ public record DeadMessages(QueueAdmin admin) {
                 done += dryRun || some.isEmpty()
                         ? some.size()
                         : count(admin.execute(
-                                shard.id(),
                                 new OnQueue(id, known.queue().id(), change.apply(some)),
                                 known.queue().resource(),
                                 deadlineNanos));

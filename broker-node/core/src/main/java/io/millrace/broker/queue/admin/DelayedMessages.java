@@ -78,10 +78,7 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
         QueueChange.Postpone postpone =
                 new QueueChange.Postpone(new Delayed(offset, dueMicros, terms.facts()), terms.dueMicros(), isCancelled);
         QueueResult result = admin.execute(
-                shard.id(),
-                new OnQueue(id, known.queue().id(), postpone),
-                known.queue().resource(),
-                deadlineNanos);
+                new OnQueue(id, known.queue().id(), postpone), known.queue().resource(), deadlineNanos);
         if (result instanceof QueueResult.Postponed done && done.state() != null) {
             throw refused(
                     queue,

@@ -11,7 +11,6 @@ import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.ParkedKey;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
@@ -74,15 +73,8 @@ public record ParkedKeys(QueueAdmin admin) {
             throw refused(queue.name(), "Keys cannot be parked, because the queue is unordered and ignores keys.");
         }
         long hash = Objects.requireNonNull(MessageTerms.keyHash(key.toByteArray()));
-        boolean isChanged = false;
-        for (int shard : known.topic().shards()) {
-            OnQueue command =
-                    new OnQueue(known.topic().id(), OnQueue.ALL, queue.id(), new QueueChange.Park(hash, parked));
-            isChanged |=
-                    admin.execute(shard, command, queue.resource(), deadlineNanos) instanceof QueueResult.Parked done
-                            && done.changed();
-        }
-        return isChanged;
+        return admin.onShards(known.topic(), queue, new QueueChange.Park(hash, parked), deadlineNanos).stream()
+                .anyMatch(result -> result instanceof QueueResult.Parked done && done.changed());
     }
 
     private static FaultException refused(String queue, String message) {

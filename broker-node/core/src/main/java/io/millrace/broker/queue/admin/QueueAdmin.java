@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
@@ -27,6 +28,7 @@ import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueResult;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -125,21 +127,30 @@ public record QueueAdmin(
         LOG.info("Created queue {} on topic {} (id {})", queue.name(), topic.qualifiedName(), queue.id());
     }
 
-    void onShards(Topic topic, QueueEntry queue, QueueChange change, long deadlineNanos) {
-        for (int shard : topic.shards()) {
-            QueueResult result = execute(
-                    shard, new OnQueue(topic.id(), OnQueue.ALL, queue.id(), change), queue.resource(), deadlineNanos);
-            if (result instanceof QueueResult.Unknown && change instanceof QueueChange.Attach) {
-                throw Faults.failed(
-                        ErrorCode.TOPIC_NOT_READY,
-                        topic.resource(),
-                        "The topic's partitions have not been created yet.");
+    /** Applies a change to all partitions, and returns the results of the shards, also those of repeated attempts. */
+    List<QueueResult> onShards(Topic topic, QueueEntry queue, QueueChange change, long deadlineNanos) {
+        OnQueue command = new OnQueue(topic.id(), OnQueue.ALL, queue.id(), change);
+        List<QueueResult> results = new ArrayList<>();
+        return commands.router().run(deadlineNanos, image -> {
+            for (int shard : Partitions.asOf(image, topic).shards()) {
+                QueueResult result = commands.execute(new Route(shard, image), command, queue.resource(), deadlineNanos)
+                        .result();
+                if (result instanceof QueueResult.Unknown && change instanceof QueueChange.Attach) {
+                    throw Faults.failed(
+                            ErrorCode.TOPIC_NOT_READY,
+                            topic.resource(),
+                            "The topic's partitions have not been created yet.");
+                }
+                results.add(result);
             }
-        }
+            return results;
+        });
     }
 
-    QueueResult execute(int shard, OnQueue command, String resource, long deadlineNanos) {
-        return commands.execute(shard, command, resource, deadlineNanos).result();
+    /** Executes a command for one partition. */
+    QueueResult execute(OnQueue command, String resource, long deadlineNanos) {
+        return commands.execute(new PartitionId(command.topic(), command.number()), command, resource, deadlineNanos)
+                .result();
     }
 
     /** Returns a queue by its name. Faults: INVALID_QUEUE_NAME, UNKNOWN_QUEUE. */
@@ -380,7 +391,7 @@ public record QueueAdmin(
 
     /** Returns this broker's replica of a partition. Faults: UNKNOWN_PARTITION, SHARD_UNAVAILABLE. */
     Shard replica(Named known, int number) {
-        int shardId = Partitions.shardOf(known.topic(), number);
+        int shardId = Partitions.shardOf(Partitions.asOf(partitions.image(), known.topic()), number);
         Shard shard = partitions.replica(shardId);
         if (shard == null) {
             throw Faults.unavailable(

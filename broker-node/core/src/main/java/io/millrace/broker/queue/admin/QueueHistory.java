@@ -54,7 +54,7 @@ public record QueueHistory(QueueAdmin admin) {
                 long from = status == null ? 0 : Math.max(offset, status.logStart());
                 long end = status == null ? 0 : status.logEnd();
                 all.add(new Rewound(number, from < end ? new Range(from, end) : Range.EMPTY));
-            } else if (execute(known, shard, id, new QueueChange.Rewind(offset), deadlineNanos)
+            } else if (execute(known, id, new QueueChange.Rewind(offset), deadlineNanos)
                     instanceof QueueResult.Rewound rewound) {
                 all.add(new Rewound(number, rewound.again()));
             }
@@ -95,7 +95,7 @@ public record QueueHistory(QueueAdmin admin) {
             }
             boolean isMore = true;
             while (isMore) {
-                QueueResult result = execute(known, shard, id, purge, deadlineNanos);
+                QueueResult result = execute(known, id, purge, deadlineNanos);
                 isMore = false;
                 if (result instanceof QueueResult.Purged some) {
                     purged += some.records();
@@ -106,12 +106,9 @@ public record QueueHistory(QueueAdmin admin) {
         return purged;
     }
 
-    private QueueResult execute(Named known, Shard shard, PartitionId id, QueueChange change, long deadlineNanos) {
+    private QueueResult execute(Named known, PartitionId id, QueueChange change, long deadlineNanos) {
         return admin.execute(
-                shard.id(),
-                new OnQueue(id, known.queue().id(), change),
-                known.queue().resource(),
-                deadlineNanos);
+                new OnQueue(id, known.queue().id(), change), known.queue().resource(), deadlineNanos);
     }
 
     /** Counts waiting messages, without those that may be with workers. */

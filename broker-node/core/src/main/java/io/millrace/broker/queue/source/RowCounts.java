@@ -25,7 +25,10 @@ public record RowCounts(Place place, UUID queue) {
     public QueueStats all(boolean keepsLeasedInPurge) {
         QueueMark mark = mark();
         long from = keepsLeasedInPurge ? 0 : mark.orders().purgedTo();
-        return stats(mark, unsettled(mark, from, logEnd()) + mark.counts().returned());
+        return stats(
+                mark,
+                unsettled(mark, from, place.status().backlogEnd())
+                        + mark.counts().returned());
     }
 
     /** Counts the messages in [from, to) that were never delivered and have no row. */

@@ -175,7 +175,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
             core.core()
                     .groups()
                     .classic()
-                    .positions(call.caller(), group, shards(call, image, wanted), isStable, deadline)
+                    .positions(call.caller(), group, now -> shards(call, now, wanted), isStable, deadline)
                     .forEach(one -> known.put(one.partition(), one));
             return new Found(
                     KafkaError.NONE,
@@ -203,7 +203,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
 
     private Set<Integer> shards(Call call, ClusterImage image, @Nullable Map<String, List<Integer>> wanted) {
         if (wanted == null) {
-            return new TreeSet<>(core.core().groups().classic().dataShards());
+            return new TreeSet<>(image.servingShards());
         }
         Set<Integer> shards = new HashSet<>();
         wanted.forEach((name, numbers) -> {

@@ -33,6 +33,11 @@ public record ScaleEntries(MetadataShard metadata) {
                         .setCancel(LayoutCommand.Cancel.newBuilder().setId(id).setCause(cause)));
     }
 
+    /** Returns an image with every change that was committed before the call. It writes a command without effect. */
+    public ClusterImage confirmedImage() {
+        return cancel(0, "");
+    }
+
     public ClusterImage confirm(long id, int shard) {
         return change(
                 "Moving partitions",

@@ -63,7 +63,7 @@ public final class Groups {
      */
     public UUID withoutMembers(QualifiedName name, long deadlineNanos) {
         checkNativeName(name, partitions.image());
-        FoundGroup found = commands.findGroup(partitions.home(name), name.key(), deadlineNanos);
+        FoundGroup found = commands.findGroup(name, deadlineNanos);
         if (found != null && found.hasMembers()) {
             throw Faults.failed(
                     ErrorCode.GROUP_HAS_MEMBERS,
@@ -75,7 +75,7 @@ public final class Groups {
             return remember(name, found.id());
         }
         var created = commands.execute(
-                partitions.home(name),
+                image -> image.homeShard(name),
                 new ShardCommand.CreateGroup(name.key(), new UUID(random.nextLong(), random.nextLong())),
                 GroupName.resource(name),
                 deadlineNanos);
@@ -123,12 +123,11 @@ public final class Groups {
         if (known != null) {
             return known;
         }
-        int home = partitions.home(name);
-        UUID inReplica = inReplica(home, name);
+        UUID inReplica = inReplica(partitions.home(name), name);
         if (inReplica != null) {
             return remember(name, inReplica);
         }
-        FoundGroup found = commands.findGroup(home, name.key(), deadlineNanos);
+        FoundGroup found = commands.findGroup(name, deadlineNanos);
         return found == null ? null : remember(name, found.id());
     }
 
@@ -142,7 +141,7 @@ public final class Groups {
             Group group = replica == null ? null : replica.groups().get(name.key());
             return group == null || group.state() != Group.State.LIVE ? null : group.id();
         } catch (FaultException e) {
-            // The replica is quarantined, so the leader of the shard must be asked.
+            // The replica is quarantined or the slot is fenced, so the leader of the shard must be asked.
             return null;
         }
     }

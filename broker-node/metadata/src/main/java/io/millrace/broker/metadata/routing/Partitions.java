@@ -17,6 +17,7 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -46,7 +47,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
                 throw Faults.failed(
                         ErrorCode.TOPIC_NOT_READY,
                         resource(),
-                        "The partition is not available: its topic is being created or deleted. Try again.");
+                        "The partition is not available: it is being created, deleted or moved. Try again.");
             }
             return status;
         }
@@ -174,6 +175,20 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     public static PartitionId idOf(Topic topic, int number) {
         var unused = shardOf(topic, number);
         return new PartitionId(topic.id(), number);
+    }
+
+    /** As {@link #shardOf(Topic, int)}. Faults: UNKNOWN_PARTITION, also if the topic was deleted. */
+    public static int shardOf(ClusterImage image, PartitionId id) {
+        Topic topic = image.topic(id.topic());
+        if (topic == null) {
+            throw Faults.failed(ErrorCode.UNKNOWN_PARTITION, "partition/" + id, "The partition's topic was deleted.");
+        }
+        return shardOf(topic, id.number());
+    }
+
+    /** Returns a topic with the shards that an image names for it; unchanged if it was deleted. */
+    public static Topic asOf(ClusterImage image, Topic topic) {
+        return Objects.requireNonNullElse(image.topic(topic.id()), topic);
     }
 
     /** Returns the given numbers, or those of all partitions of the topic where none is given. */

@@ -42,6 +42,9 @@ public interface Routes {
 
     void unlisten(Runnable listener);
 
+    /** Runs the listeners, since partitions that have moved to another shard may have another leader. */
+    default void partitionsMoved() {}
+
     /** Whether the metadata is up to date, so that what it does not contain does not exist. */
     boolean isCurrent();
 
@@ -149,6 +152,11 @@ public interface Routes {
             @Override
             public void unlisten(Runnable listener) {
                 leaders.unlisten(listener);
+            }
+
+            @Override
+            public void partitionsMoved() {
+                leaders.notifyListeners();
             }
 
             @Override

@@ -2,10 +2,11 @@ package io.millrace.broker.metadata.routing;
 
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.PeerHandlers;
-import io.millrace.broker.leader.RetryPolicy;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.common.Faults;
 import io.millrace.internal.v1.BoundsRequest;
 import io.millrace.internal.v1.BoundsResponse;
@@ -22,6 +23,7 @@ import io.millrace.replication.RetentionOutlook;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandTypes;
@@ -31,11 +33,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,7 @@ public final class ShardCommands {
 
     private final Partitions partitions;
     private final LeaderClient leaders;
+    private final Router router;
     private final LongSupplier nanos;
     private final GroupLimit groupLimit;
 
@@ -60,12 +63,14 @@ public final class ShardCommands {
     public ShardCommands(Partitions partitions, int maxGroups, LeaderClient leaders, LongSupplier nanos) {
         this.partitions = partitions;
         this.leaders = leaders;
+        this.router = new Router(partitions, leaders, nanos);
         this.nanos = nanos;
         this.groupLimit = new GroupLimit(maxGroups, nanos);
         PeerHandlers handlers = leaders.handlers();
         handlers.register(
                 PeerServiceGrpc.getExecuteMethod(),
-                (request, deadline) -> handleExecute(request.getShard(), decode(request), deadline));
+                (request, deadline) -> handleExecute(
+                        new Route(request.getShard(), request.getMetadataVersion()), decode(request), deadline));
         handlers.register(PeerServiceGrpc.getDropTopicsMethod(), this::handleDropTopics);
         handlers.register(PeerServiceGrpc.getFindGroupMethod(), (request, deadline) -> handleFindGroup(request));
         handlers.register(PeerServiceGrpc.getBoundsMethod(), (request, deadline) -> handleBounds(request));
@@ -79,19 +84,50 @@ public final class ShardCommands {
         return groupLimit;
     }
 
-    private RetryPolicy failover(long deadlineNanos) {
-        return leaders.failover(deadlineNanos).withShortAttempts();
+    public Router router() {
+        return router;
     }
 
+    /** Executes a command that concerns the shard itself, and none of its partitions or slots. */
     public <R extends CommandResult> R execute(
             int shard, ShardCommand<R> command, String resource, long deadlineNanos) {
+        return execute(
+                image -> {
+                    if (!image.shards().containsKey(shard)) {
+                        throw Faults.unavailable("shard/" + shard, "The shard was removed. Try again.");
+                    }
+                    return shard;
+                },
+                command,
+                resource,
+                deadlineNanos);
+    }
+
+    /** Executes a command in the current shard of a partition. */
+    public <R extends CommandResult> R execute(
+            PartitionId partition, ShardCommand<R> command, String resource, long deadlineNanos) {
+        return execute(image -> Partitions.shardOf(image, partition), command, resource, deadlineNanos);
+    }
+
+    /** Executes a command in the shard that the newest metadata names. */
+    public <R extends CommandResult> R execute(
+            ToIntFunction<ClusterImage> shard, ShardCommand<R> command, String resource, long deadlineNanos) {
+        return router.run(
+                deadlineNanos,
+                image -> execute(new Route(shard.applyAsInt(image), image), command, resource, deadlineNanos));
+    }
+
+    /** Executes a command within {@link Router#run}. */
+    public <R extends CommandResult> R execute(
+            Route route, ShardCommand<R> command, String resource, long deadlineNanos) {
         return leaders.call(
-                shard,
-                failover(deadlineNanos),
-                () -> here(shard, command, resource, deadlineNanos),
+                route.shard(),
+                router.policy(route, deadlineNanos).withShortAttempts(),
+                () -> executeHere(route, command, resource, deadlineNanos),
                 (broker, deadline) -> {
                     ExecuteRequest request = ExecuteRequest.newBuilder()
-                            .setShard(shard)
+                            .setShard(route.shard())
+                            .setMetadataVersion(route.metadataVersion())
                             .setCommand(CommandTypes.encode(command))
                             .build();
                     return CommandTypes.decodeResult(
@@ -99,23 +135,36 @@ public final class ShardCommands {
                 });
     }
 
+    private <R extends CommandResult> R executeHere(
+            Route route, ShardCommand<R> command, String resource, long deadlineNanos) {
+        return coversShard(command)
+                ? router.covering(route, led -> here(route.shard(), command, resource, deadlineNanos))
+                : here(route.shard(), command, resource, deadlineNanos);
+    }
+
+    /** Whether a command applies to whichever partitions its shard has, without naming them. */
+    private static boolean coversShard(ShardCommand<?> command) {
+        return command instanceof ShardCommand.DropPartitions
+                || command instanceof ShardCommand.DropGroup
+                || (command instanceof ShardCommand.OnQueue queue && queue.number() == ShardCommand.OnQueue.ALL);
+    }
+
     /** Executes commands in their order, and throws the first refusal. They share one log entry if this broker leads. */
-    public void executeAll(int shard, List<ShardCommand<?>> commands, long deadlineNanos) {
-        String resource = "shard/" + shard;
+    public void executeAll(Route route, List<ShardCommand<?>> commands, long deadlineNanos) {
+        String resource = "shard/" + route.shard();
         var unused = leaders.call(
-                shard,
-                leaders.failover(deadlineNanos),
-                () -> executeTogether(shard, commands, deadlineNanos),
+                route.shard(),
+                router.policy(route, deadlineNanos),
+                () -> router.covering(route, led -> executeTogether(led, commands, deadlineNanos)),
                 (broker, deadline) -> commands.stream()
-                        .<CommandResult>map(command -> execute(shard, command, resource, deadline))
+                        .<CommandResult>map(command -> execute(route, command, resource, deadline))
                         .toList());
     }
 
-    private List<CommandResult> executeTogether(int shard, List<ShardCommand<?>> commands, long deadlineNanos) {
-        String resource = "shard/" + shard;
+    private List<CommandResult> executeTogether(Shard led, List<ShardCommand<?>> commands, long deadlineNanos) {
+        String resource = "shard/" + led.id();
         List<CommandResult> results = new ArrayList<>();
-        for (CompletableFuture<CommandResult> proposed :
-                partitions.shard(shard).executeTogether(commands, deadlineNanos)) {
+        for (CompletableFuture<CommandResult> proposed : led.executeTogether(commands, deadlineNanos)) {
             CommandResult result = Waiting.await(proposed, resource, deadlineNanos, nanos);
             if (result instanceof CommandResult.Refused refused) {
                 throw refused.fault(resource).asException();
@@ -136,13 +185,13 @@ public final class ShardCommands {
     }
 
     private <R extends CommandResult> ExecuteResponse handleExecute(
-            int shard, ShardCommand<R> command, long deadlineNanos) {
-        String resource = "shard/" + shard;
+            Route route, ShardCommand<R> command, long deadlineNanos) {
+        String resource = "shard/" + route.shard();
         if (!CommandTypes.isForwardable(command)) {
             throw Faults.invalid(
                     resource, "This command cannot be forwarded. The client must send it to the shard's leader.");
         }
-        return CommandTypes.encodeResult(command, here(shard, command, resource, deadlineNanos));
+        return CommandTypes.encodeResult(command, executeHere(route, command, resource, deadlineNanos));
     }
 
     /** Executes a command on this broker, which leads the shard. */
@@ -160,19 +209,20 @@ public final class ShardCommands {
      *
      * @return the topics that have more rows
      */
-    public List<UUID> dropTopics(int shard, List<UUID> topics, long deadlineNanos) {
+    public List<UUID> dropTopics(Route route, List<UUID> topics, long deadlineNanos) {
         return leaders.call(
-                shard,
-                failover(deadlineNanos),
-                () -> dropTopicsHere(shard, topics, deadlineNanos),
+                route.shard(),
+                router.policy(route, deadlineNanos).withShortAttempts(),
+                () -> dropTopicsHere(route, topics, deadlineNanos),
                 (broker, deadline) -> partitions.image().formats() < Formats.THIRD
-                        ? dropEach(shard, topics, deadlineNanos)
-                        : dropTopicsAt(broker, shard, topics, deadline));
+                        ? dropEach(route.shard(), topics, deadlineNanos)
+                        : dropTopicsAt(broker, route, topics, deadline));
     }
 
-    private List<UUID> dropTopicsAt(int broker, int shard, List<UUID> topics, long deadlineNanos) {
+    private List<UUID> dropTopicsAt(int broker, Route route, List<UUID> topics, long deadlineNanos) {
         DropTopicsRequest request = DropTopicsRequest.newBuilder()
-                .setShard(shard)
+                .setShard(route.shard())
+                .setMetadataVersion(route.metadataVersion())
                 .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
                 .build();
         return leaders
@@ -196,14 +246,14 @@ public final class ShardCommands {
     private DropTopicsResponse handleDropTopics(DropTopicsRequest request, long deadlineNanos) {
         List<UUID> topics = request.getTopicIdsList().stream().map(IdBytes::id).toList();
         DropTopicsResponse.Builder response = DropTopicsResponse.newBuilder();
-        dropTopicsHere(request.getShard(), topics, deadlineNanos)
+        dropTopicsHere(new Route(request.getShard(), request.getMetadataVersion()), topics, deadlineNanos)
                 .forEach(id -> response.addUnfinishedIds(IdBytes.of(id)));
         return response.build();
     }
 
     /** As {@link #dropTopics}, on this broker, which leads the shard. */
-    private List<UUID> dropTopicsHere(int shard, List<UUID> topics, long deadlineNanos) {
-        String resource = "shard/" + shard;
+    private List<UUID> dropTopicsHere(Route route, List<UUID> topics, long deadlineNanos) {
+        String resource = "shard/" + route.shard();
         if (topics.isEmpty() || topics.size() > MAX_DROPPED_TOPICS) {
             throw Faults.invalid(
                     resource,
@@ -214,24 +264,24 @@ public final class ShardCommands {
         List<ShardCommand<?>> drops = topics.stream()
                 .<ShardCommand<?>>map(id -> new ShardCommand.DropPartitions(id, rows))
                 .toList();
-        List<CompletableFuture<CommandResult>> results = partitions.shard(shard).executeTogether(drops, deadlineNanos);
-        List<UUID> unfinished = new ArrayList<>();
-        for (int i = 0; i < topics.size(); i++) {
-            CommandResult result = Waiting.await(results.get(i), resource, deadlineNanos, nanos);
-            if (!(result instanceof ShardCommand.PartitionsDropped dropped) || dropped.more()) {
-                unfinished.add(topics.get(i));
-            }
-        }
-        return unfinished;
+        List<CommandResult> results = router.covering(route, led -> executeTogether(led, drops, deadlineNanos));
+        return IntStream.range(0, topics.size())
+                .filter(i -> ((ShardCommand.PartitionsDropped) results.get(i)).more())
+                .mapToObj(topics::get)
+                .toList();
     }
 
     /** Returns a group as the leader of its home shard knows it; null: there is none of that name. */
     @Nullable
-    FoundGroup findGroup(int shard, String name, long deadlineNanos) {
-        FindGroupRequest request =
-                FindGroupRequest.newBuilder().setShard(shard).setName(name).build();
-        FindGroupResponse response =
-                leaders.call(shard, failover(deadlineNanos), PeerServiceGrpc.getFindGroupMethod(), request);
+    FoundGroup findGroup(QualifiedName name, long deadlineNanos) {
+        FindGroupResponse response = router.run(deadlineNanos, image -> {
+            int home = partitions.home(name);
+            FindGroupRequest request = FindGroupRequest.newBuilder()
+                    .setShard(home)
+                    .setName(name.key())
+                    .build();
+            return router.call(new Route(home, image), PeerServiceGrpc.getFindGroupMethod(), request, deadlineNanos);
+        });
         return response.getGroupId().isEmpty()
                 ? null
                 : new FoundGroup(IdBytes.id(response.getGroupId()), response.getHasMembers());
@@ -252,25 +302,45 @@ public final class ShardCommands {
 
     /** Returns the offsets and sizes of some of a topic's partitions, by number, from the leaders of their shards. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
-        Map<Integer, Bounds> all = new HashMap<>();
-        for (int shard : shards(topic, wanted)) {
-            BoundsRequest request = BoundsRequest.newBuilder()
-                    .setShard(shard)
-                    .setTopicId(IdBytes.of(topic.id()))
-                    .setFrom(wanted.from())
-                    .setTo(wanted.to())
-                    .build();
-            leaders.call(shard, failover(deadlineNanos), PeerServiceGrpc.getBoundsMethod(), request)
-                    .getPartitionsList()
-                    .forEach(one -> all.put(one.getNumber(), decode(one)));
-        }
-        return all;
+        return router.run(deadlineNanos, image -> {
+            Topic now = Partitions.asOf(image, topic);
+            boolean areAllCreated =
+                    image.formats() >= Formats.THIRD && image.topic(topic.id()) != null && !now.isPending();
+            Map<Integer, Bounds> all = new HashMap<>();
+            wanted.within(now.partitions().size())
+                    .boxed()
+                    .collect(Collectors.groupingBy(number -> Partitions.shardOf(now, number)))
+                    .forEach((shard, numbers) -> {
+                        BoundsRequest request = BoundsRequest.newBuilder()
+                                .setShard(shard)
+                                .setTopicId(IdBytes.of(topic.id()))
+                                .setFrom(wanted.from())
+                                .setTo(wanted.to())
+                                .build();
+                        List<Integer> expected = areAllCreated ? numbers : List.of();
+                        all.putAll(leaders.call(
+                                shard,
+                                router.policy(new Route(shard, image), deadlineNanos)
+                                        .withShortAttempts(),
+                                () -> decode(handleBounds(request), topic, expected),
+                                (broker, deadline) -> decode(
+                                        leaders.callBroker(
+                                                broker, PeerServiceGrpc.getBoundsMethod(), request, deadline),
+                                        topic,
+                                        expected)));
+                    });
+            return all;
+        });
     }
 
-    private static Set<Integer> shards(Topic topic, Numbers wanted) {
-        Set<Integer> shards = new TreeSet<>();
-        wanted.within(topic.partitions().size()).forEach(number -> shards.add(Partitions.shardOf(topic, number)));
-        return shards;
+    /** A shard omits fenced partitions, which must not appear to be empty. */
+    private static Map<Integer, Bounds> decode(BoundsResponse response, Topic topic, List<Integer> expected) {
+        Map<Integer, Bounds> found = new HashMap<>();
+        response.getPartitionsList().forEach(one -> found.put(one.getNumber(), decode(one)));
+        if (!found.keySet().containsAll(expected)) {
+            throw Faults.unavailable(topic.resource(), "A partition is moving to another shard. Try again.");
+        }
+        return found;
     }
 
     private static Bounds decode(PartitionBounds wire) {

@@ -210,9 +210,10 @@ public final class PartitionReconciler implements Coordinator {
         }
     }
 
-    /** Starts again if the topic needs other partitions than before. The results of the old task are then ignored. */
+    /** Starts again if the topic needs other partitions, or some have moved. The results of the old task are then ignored. */
     private void update(Task task, Topic topic) {
-        if (partitionsWanted(topic) == partitionsWanted(task.topic)) {
+        if (partitionsWanted(topic) == partitionsWanted(task.topic)
+                && topic.partitions().equals(task.topic.partitions())) {
             task.topic = topic;
             return;
         }
@@ -248,6 +249,9 @@ public final class PartitionReconciler implements Coordinator {
     private void startTask(@Nullable Task task) {
         if (task != null && !task.isStarted()) {
             task.topic.shards().forEach(shard -> enqueue(task, shard));
+            if (task.topic.state() == Topic.State.DELETING) {
+                task.topic.formerShards().forEach(shard -> enqueue(task, shard));
+            }
         }
     }
 

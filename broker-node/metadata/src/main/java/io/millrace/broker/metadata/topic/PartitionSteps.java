@@ -1,11 +1,14 @@
 package io.millrace.broker.metadata.topic;
 
 import com.google.common.collect.Lists;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
@@ -48,15 +51,40 @@ record PartitionSteps(
                     .toList();
         }
         long deadlineNanos = nanos.getAsLong() + TIMEOUT_NANOS;
+        Set<UUID> unfinished =
+                commands.router().run(deadlineNanos, image -> write(image, shard, kept, deleted, deadlineNanos));
+        return ItemResult.each(topics, topic -> !unfinished.contains(topic.id()));
+    }
+
+    /**
+     * Returns the deleted topics that have more rows. The image may show that partitions have moved since the step was planned.
+     * The reconciler then starts again.
+     */
+    private Set<UUID> write(ClusterImage image, int shard, List<Topic> kept, List<Topic> deleted, long deadlineNanos) {
+        Set<UUID> unfinished = new HashSet<>();
+        if (!image.shards().containsKey(shard)) {
+            return unfinished;
+        }
+        Route route = new Route(shard, image);
         if (!kept.isEmpty()) {
-            commands.executeAll(shard, creation(shard, kept), deadlineNanos);
+            commands.executeAll(
+                    route,
+                    creation(
+                            shard,
+                            kept.stream()
+                                    .filter(topic -> !hasMoved(image, topic))
+                                    .toList()),
+                    deadlineNanos);
             onCreated.accept(kept);
         }
-        Set<UUID> unfinished = new HashSet<>();
         for (List<Topic> some : Lists.partition(deleted, ShardCommands.MAX_DROPPED_TOPICS)) {
-            unfinished.addAll(commands.dropTopics(shard, Lists.transform(some, Topic::id), deadlineNanos));
+            unfinished.addAll(commands.dropTopics(route, Lists.transform(some, Topic::id), deadlineNanos));
         }
-        return ItemResult.each(topics, topic -> !unfinished.contains(topic.id()));
+        return unfinished;
+    }
+
+    private static boolean hasMoved(ClusterImage image, Topic topic) {
+        return !Partitions.asOf(image, topic).partitions().equals(topic.partitions());
     }
 
     private static boolean isDeleted(Topic topic) {

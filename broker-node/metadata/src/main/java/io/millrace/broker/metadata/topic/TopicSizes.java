@@ -28,7 +28,11 @@ public final class TopicSizes {
     /** The shards that this broker led at the last sample. */
     private Set<Integer> led = Set.of();
 
+    /** Those of them whose sums lacked fenced partitions. */
+    private Set<Integer> fenced = Set.of();
+
     private Map<UUID, Long> appended = Map.of();
+    private ClusterImage sampled = ClusterImage.EMPTY;
 
     public TopicSizes(Partitions partitions) {
         this.partitions = partitions;
@@ -58,6 +62,7 @@ public final class TopicSizes {
      */
     public List<Size> look() {
         ClusterImage image = partitions.image();
+        Set<Integer> fencedNow = new HashSet<>();
         Map<Part, Long> endsNow = new HashMap<>();
         Map<UUID, Stored> stored = new HashMap<>();
         Set<Integer> ledNow = new HashSet<>();
@@ -65,6 +70,9 @@ public final class TopicSizes {
             Shard shard = id == ShardEntry.METADATA_SHARD ? null : partitions.replica(id);
             if (shard != null && shard.leadership().leading()) {
                 ledNow.add(id);
+                if (shard.reassignments().isInCutover()) {
+                    fencedNow.add(id);
+                }
                 for (TopicStatus one : shard.topics()) {
                     Topic topic = image.topic(one.topic());
                     if (one.ends() == 0 && (topic == null || topic.hasLazyMetrics())) {
@@ -77,13 +85,17 @@ public final class TopicSizes {
         }
         Map<UUID, Long> appendedNow = new HashMap<>();
         endsNow.forEach((part, end) -> {
-            long before = ends.getOrDefault(part, led.contains(part.shard()) ? 0 : end);
+            long before = fenced.contains(part.shard()) || hasMoved(part.topic(), image)
+                    ? end
+                    : ends.getOrDefault(part, led.contains(part.shard()) ? 0 : end);
             long more = Math.max(0, end - before);
             appendedNow.merge(part.topic(), more, Long::sum);
         });
         appendedNow.replaceAll((topic, more) -> appended.getOrDefault(topic, 0L) + more);
         ends = endsNow;
         led = ledNow;
+        sampled = image;
+        fenced = fencedNow;
         appended = appendedNow;
         List<Size> sizes = new ArrayList<>();
         stored.forEach((id, sum) -> {
@@ -94,5 +106,14 @@ public final class TopicSizes {
             }
         });
         return sizes;
+    }
+
+    /** The records that a partition brings to its new shard are no appends. */
+    private boolean hasMoved(UUID id, ClusterImage image) {
+        Topic now = image.topic(id);
+        Topic before = sampled.topic(id);
+        return now != null
+                && !now.formerShards().isEmpty()
+                && (before == null || !before.partitions().equals(now.partitions()));
     }
 }

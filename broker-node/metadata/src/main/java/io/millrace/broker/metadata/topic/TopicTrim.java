@@ -84,7 +84,7 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
     private long trim(int number, long start) {
         var trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
         while (true) {
-            var trimmed = commands.execute(Partitions.shardOf(topic, number), trim, topic.resource(), deadlineNanos);
+            var trimmed = commands.execute(trim.partition(), trim, topic.resource(), deadlineNanos);
             if (trimmed.logStart() >= start) {
                 LOG.info(
                         "Deleted the records of partition {} of topic {} before offset {}, as requested",

@@ -1,0 +1,159 @@
+package io.millrace.broker.reassign;
+
+import io.millrace.broker.coordinator.LeaderTerm;
+import io.millrace.broker.leader.Retry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.error.FaultException;
+import io.millrace.replication.reassignment.ReassignmentState;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes the actions of a {@link ReassignmentState} on the leader of the source shard, until the metadata has an
+ * outcome or the leader's term ends. It blocks one thread; any thread may read its progress.
+ */
+final class ReassignmentTask {
+    private static final Logger LOG = LoggerFactory.getLogger(ReassignmentTask.class);
+    private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    /** Short, because the time limit of the fence is checked only between calls. */
+    private static final long FENCED_CALL_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long DELIVERY_MILLIS = 500;
+
+    private final Reassignment reassignment;
+    private final LeaderTerm term;
+    private final Reassignments.Services services;
+    private final BooleanSupplier isStopping;
+    private volatile @Nullable ReassignmentState running;
+    private volatile boolean isThrottled;
+
+    ReassignmentTask(
+            Reassignment reassignment, LeaderTerm term, Reassignments.Services services, BooleanSupplier isStopping) {
+        this.reassignment = reassignment;
+        this.term = term;
+        this.services = services;
+        this.isStopping = isStopping;
+    }
+
+    void run() {
+        LOG.info(
+                "Reassignment {} moves {} partitions and {} slots from shard {} to shard {}",
+                reassignment.id(),
+                reassignment.partitions().size(),
+                reassignment.slots().size(),
+                reassignment.source(),
+                reassignment.target());
+        ReassignmentState.Limits limits = reassignment.reason() == Reassignment.Reason.MANUAL
+                ? ReassignmentState.Limits.MANUAL
+                : ReassignmentState.Limits.BALANCER;
+        Retry retry = services.leaders().retry(reassignment.target());
+        try (ReassignmentState state = term.shard()
+                .reassignments()
+                .export(
+                        reassignment.id(),
+                        reassignment.target(),
+                        reassignment.partitions(),
+                        reassignment.slots(),
+                        limits)) {
+            running = state;
+            while (isOpen() && term.isCurrent() && !isStopping.getAsBoolean()) {
+                try {
+                    execute(state, state.next(services.nanos().getAsLong()));
+                    retry.reset();
+                } catch (FaultException e) {
+                    LOG.debug("A step of reassignment {} failed: {}", reassignment.id(), e.fault());
+                    state.failed(e.fault());
+                    retry.await(Long.MAX_VALUE);
+                }
+            }
+        }
+    }
+
+    private boolean isOpen() {
+        Reassignment now = services.metadata().image().layout().reassignment(reassignment.id());
+        return now != null && now.isOpen();
+    }
+
+    private void execute(ReassignmentState state, ReassignmentState.Action action) {
+        if (action instanceof ReassignmentState.Send send && send.historyBytes() > 0 && !isFenced(state)) {
+            // The state then repeats the import with the current time, and without these bytes.
+            isThrottled = true;
+            services.imports().throttle(send.historyBytes());
+            isThrottled = false;
+        } else if (action instanceof ReassignmentState.Send send) {
+            state.imported(services.imports()
+                    .send(send.request(), deadline(isFenced(state) ? FENCED_CALL_NANOS : CALL_NANOS)));
+            services.stats().sent(send.request().getSerializedSize());
+        } else if (action instanceof ReassignmentState.Fence fence) {
+            fence(fence);
+            state.fenced();
+        } else if (action instanceof ReassignmentState.Commit commit) {
+            services.metadata().scale().commit(reassignment.id(), commit.fenceTerm());
+        } else if (action instanceof ReassignmentState.Cancel cancel) {
+            services.metadata().scale().cancel(reassignment.id(), cancel.reason());
+        } else {
+            throw new AssertionError("unhandled action: " + action);
+        }
+    }
+
+    /** Queues first deliver what they have leased. The target would wait for the end of a lease that no worker has. */
+    private void fence(ReassignmentState.Fence fence) {
+        int source = reassignment.source();
+        boolean hasQueues = hasQueues();
+        if (hasQueues) {
+            var unused = services.queues()
+                    .suspend(source)
+                    .orTimeout(DELIVERY_MILLIS, TimeUnit.MILLISECONDS)
+                    .handle((done, failure) -> true)
+                    .join();
+        }
+        try {
+            long deadline = deadline(FENCED_CALL_NANOS);
+            Waiting.await(
+                    term.shard().reassignments().fence(fence, deadline), "shard/" + source, deadline, services.nanos());
+        } finally {
+            if (hasQueues) {
+                services.queues().resume(source);
+            }
+        }
+    }
+
+    private boolean hasQueues() {
+        ClusterImage image = services.metadata().image();
+        return reassignment.partitions().stream().anyMatch(partition -> {
+            Topic topic = image.topic(partition.topic());
+            return topic != null && !topic.queues().isEmpty();
+        });
+    }
+
+    private static boolean isFenced(ReassignmentState state) {
+        return state.progress().step() == ReassignmentState.Step.CUTOVER;
+    }
+
+    private long deadline(long afterNanos) {
+        return services.nanos().getAsLong() + afterNanos;
+    }
+
+    Progress progress() {
+        ReassignmentState state = running;
+        if (state == null) {
+            return new Progress(reassignment.id(), name(ReassignmentState.Step.PREPARING), 0, 0, "");
+        }
+        var now = state.progress();
+        String waitsFor =
+                now.waitsFor().isEmpty() && isThrottled ? "The copy is limited by cluster.copy-rate." : now.waitsFor();
+        return new Progress(reassignment.id(), name(now.step()), now.copiedBytes(), now.remainingBytes(), waitsFor);
+    }
+
+    static String name(ReassignmentState.Step step) {
+        return step.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+}

@@ -1,0 +1,114 @@
+package io.millrace.it.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.it.check.History;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/**
+ * Kafka's clients on partition 0 of a {@link Workload}'s topic, in its history: an idempotent producer, and a consumer
+ * of each group protocol. A consumer fails if it loses its position or its generation.
+ */
+public final class KafkaWorkload implements AutoCloseable {
+    /** Each is named after its protocol. */
+    public static final List<String> GROUPS = List.of("classic", "consumer");
+
+    private static final int PRODUCER = 1_000;
+
+    private final String bootstrap;
+    private final TopicPartition partition;
+    private final History history;
+    private final List<Meanwhile> clients = new ArrayList<>();
+    private final Map<String, Long> reached = new ConcurrentHashMap<>();
+
+    public KafkaWorkload(String bootstrap, String topic, History history) {
+        this.bootstrap = bootstrap;
+        this.partition = new TopicPartition(topic, 0);
+        this.history = history;
+        clients.add(Meanwhile.run("kafka-producer", this::produce));
+        GROUPS.forEach(group -> clients.add(Meanwhile.run("kafka-" + group, goesOn -> consume(group, goesOn))));
+    }
+
+    private void produce(BooleanSupplier goesOn) {
+        try (var producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", bootstrap), new ByteArraySerializer(), new ByteArraySerializer())) {
+            for (long next = 0; goesOn.getAsBoolean(); next++) {
+                long sequence = next;
+                byte[] value = Values.value(PRODUCER, sequence, History.NO_KEY, 100);
+                var unused =
+                        producer.send(new ProducerRecord<>(partition.topic(), 0, null, value), (stored, failure) -> {
+                            History.Fate fate = failure == null ? History.Fate.ACKNOWLEDGED : History.Fate.UNKNOWN;
+                            history.sent(new History.Send(PRODUCER, sequence, 0, fate, stored.offset()));
+                            reached.put("producer", stored.offset());
+                        });
+                Worker.nap(10);
+            }
+        }
+    }
+
+    private void consume(String group, BooleanSupplier goesOn) {
+        Map<String, Object> config = Map.of(
+                "bootstrap.servers",
+                bootstrap,
+                "group.id",
+                group,
+                "group.protocol",
+                group,
+                "enable.auto.commit",
+                false,
+                "auto.offset.reset",
+                "none");
+        try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            consumer.partitionsFor(partition.topic())
+                    .forEach(one -> consumer.commitSync(
+                            Map.of(new TopicPartition(one.topic(), one.partition()), new OffsetAndMetadata(0))));
+            consumer.subscribe(List.of(partition.topic()));
+            Set<Integer> generations = new HashSet<>();
+            while (goesOn.getAsBoolean()) {
+                var records = consumer.poll(Duration.ofMillis(100));
+                records.forEach(one -> history.readAlong(
+                        new History.Live(group, Values.seen(one.partition(), one.offset(), one.value()))));
+                if (!records.isEmpty()) {
+                    long position = consumer.position(partition);
+                    consumer.commitSync();
+                    assertThat(consumer.committed(Set.of(partition)).get(partition))
+                            .extracting(OffsetAndMetadata::offset)
+                            .isEqualTo(position);
+                    generations.add(consumer.groupMetadata().generationId());
+                    reached.put(group, position);
+                }
+            }
+            assertThat(generations).as("generations of group " + group).hasSize(1);
+        }
+    }
+
+    /** Whether the producer has written, and each group has committed, beyond an offset. Throws a client's failure. */
+    public boolean hasPassed(long offset) {
+        clients.forEach(Meanwhile::check);
+        return reached.size() == clients.size() && reached.values().stream().allMatch(one -> one > offset);
+    }
+
+    public void finish() {
+        close();
+        clients.forEach(Meanwhile::finish);
+    }
+
+    @Override
+    public void close() {
+        clients.forEach(Meanwhile::close);
+    }
+}

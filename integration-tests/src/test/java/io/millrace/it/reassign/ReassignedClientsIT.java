@@ -1,0 +1,121 @@
+package io.millrace.it.reassign;
+
+import static io.millrace.it.reassign.MovingCluster.LOAD;
+import static io.millrace.it.reassign.MovingCluster.eventually;
+import static io.millrace.it.reassign.MovingCluster.report;
+import static io.millrace.it.reassign.MovingCluster.size;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.client.NewTopic;
+import io.millrace.client.PartitionDescription;
+import io.millrace.client.StartAt;
+import io.millrace.it.load.KafkaWorkload;
+import io.millrace.it.load.Program;
+import io.millrace.testing.FullStage;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A partition and the slots of its groups move under producers and consumers, which see changes of leader. */
+@FullStage
+@Timeout(900)
+class ReassignedClientsIT {
+    private static final String MEMBERS = "members";
+
+    @Test
+    void noClientFailsOrLosesItsPosition(@TempDir Path directory) {
+        try (MovingCluster brokers = new MovingCluster(directory);
+                KafkaWorkload kafka = new KafkaWorkload(brokers.kafka(), LOAD, brokers.load.history())) {
+            Set<Long> handled = ConcurrentHashMap.newKeySet();
+            brokers.client.subscribe(LOAD).group(MEMBERS).from(StartAt.start()).handle(record -> {
+                if (record.partition() == 0) {
+                    handled.add(record.offset());
+                }
+            });
+            Supplier<Integer> epochAfterProgress = () -> {
+                long end = describe(brokers).logEnd();
+                eventually("Kafka's clients").until(() -> kafka.hasPassed(end));
+                eventually("the member")
+                        .until(() -> LongStream.rangeClosed(0, end).allMatch(handled::contains));
+                return describe(brokers).leaderEpoch();
+            };
+            List<String> groups = Stream.concat(KafkaWorkload.GROUPS.stream(), Stream.of(MEMBERS, LOAD))
+                    .toList();
+            List<Integer> epochs = new ArrayList<>(List.of(epochAfterProgress.get()));
+            long[] pauses = new long[size(4, 50)];
+            for (int move = 0; move < pauses.length; move++) {
+                brokers.load.gaps().begin();
+                brokers.mover.move(LOAD, 0);
+                brokers.load.awaitProgress(MovingCluster.PATIENCE);
+                pauses[move] = brokers.load.gaps().longestMillis();
+                brokers.mover.moveSlot(groups.get(move % groups.size()));
+                epochs.add(epochAfterProgress.get());
+            }
+            kafka.finish();
+            brokers.verify();
+
+            assertThat(epochs).isSorted().doesNotHaveDuplicates();
+            Arrays.sort(pauses);
+            report(pauses.length + " moves of a partition and of slots: median pause " + pauses[pauses.length / 2]
+                    + " ms, longest " + pauses[pauses.length - 1] + " ms; "
+                    + brokers.load.history().summary());
+        }
+    }
+
+    private static PartitionDescription describe(MovingCluster brokers) {
+        return brokers.client.admin().describeTopic(LOAD).partitions().get(0);
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.other-lib", matches = ".+")
+    void releasedClientsNeedNoUpdate(@TempDir Path directory) throws Exception {
+        Path stop = directory.resolve("stop");
+        Path tests = Path.of(
+                getClass().getProtectionDomain().getCodeSource().getLocation().toURI());
+        try (MovingCluster brokers = new MovingCluster(directory)) {
+            brokers.client.admin().createTopic(NewTopic.of(ReleasedWorkload.NAME, 1));
+            String classPath = System.getProperty("millrace.other-lib") + "/*" + File.pathSeparator + tests;
+            try (Program clients = Program.start(
+                    directory,
+                    Map.of(),
+                    List.of(
+                            "java",
+                            "-Xmx256m",
+                            "-XX:TieredStopAtLevel=1",
+                            "-Dlogback.configurationFile=io/millrace/cli/logback.xml",
+                            "-cp",
+                            classPath,
+                            ReleasedWorkload.class.getName(),
+                            brokers.bootstrap(),
+                            stop.toString()))) {
+                clients.awaitOutput(ReleasedWorkload.PROGRESS);
+                int moves = size(4, 50);
+                for (int move = 0; move < moves; move++) {
+                    brokers.mover.move(ReleasedWorkload.NAME, 0);
+                    brokers.mover.moveSlot(ReleasedWorkload.NAME);
+                    int before = clients.lines(ReleasedWorkload.PROGRESS).size();
+                    eventually("the released clients")
+                            .until(() ->
+                                    clients.lines(ReleasedWorkload.PROGRESS).size() > before + 1);
+                }
+                Files.createFile(stop);
+                assertThat(clients.awaitEnd()).as(clients::output).isZero();
+                report(moves + " moves under a released producer, consumer, group member and worker: no failure");
+            }
+            brokers.verify();
+        }
+    }
+}

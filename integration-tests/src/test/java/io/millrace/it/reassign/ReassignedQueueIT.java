@@ -1,0 +1,202 @@
+package io.millrace.it.reassign;
+
+import static io.millrace.it.reassign.MovingCluster.eventually;
+import static io.millrace.it.reassign.MovingCluster.report;
+import static io.millrace.it.reassign.MovingCluster.size;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
+import io.millrace.client.PoisonException;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueDescription;
+import io.millrace.client.QueueSettings;
+import io.millrace.it.load.Meanwhile;
+import io.millrace.testing.FullStage;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Queues move under their workers, in turn to another broker and between two shards of one broker. */
+@FullStage
+@Timeout(900)
+class ReassignedQueueIT {
+    private static final String JOBS = "jobs";
+    private static final String TASKS = "tasks";
+    private static final String HELD = "held";
+    private static final String DEAD = "dead";
+    private static final int MOVES = size(4, 20);
+    private static final int DELAYED = size(2_000, 100_000);
+
+    @Test
+    void noMessageIsLostOrWithTwoWorkers(@TempDir Path directory) throws Exception {
+        try (MovingCluster brokers = new MovingCluster(directory)) {
+            moveUnderNativeWorkers(brokers);
+            moveUnderAmqpConsumers(brokers);
+            brokers.verify();
+        }
+    }
+
+    private static void move(MovingCluster brokers, String topic, int round) {
+        int shard = brokers.mover.shardOf(topic, 0);
+        brokers.mover.move(topic, 0, round % 2 == 0 ? brokers.mover.after(shard) : brokers.sibling(shard));
+    }
+
+    private static void moveUnderNativeWorkers(MovingCluster brokers) {
+        MillraceClient client = brokers.client;
+        client.admin().createTopic(NewTopic.of(JOBS, 1).configuredBy(Map.of("message.id.window.millis", "3600000")));
+        client.queues().create(JOBS, JOBS, true, QueueSettings.DEFAULT);
+        Queue<String> delivered = new ConcurrentLinkedQueue<>();
+        CountDownLatch release = new CountDownLatch(1);
+        for (int worker = 0; worker < 2; worker++) {
+            client.work(JOBS).concurrency(8).handle(message -> {
+                String value = MovingCluster.text(message.value());
+                delivered.add(value);
+                if (value.equals(HELD)) {
+                    release.await();
+                } else if (value.equals(DEAD)) {
+                    throw new PoisonException("on purpose");
+                }
+            });
+        }
+        AtomicInteger written = new AtomicInteger();
+        try (Producer producer = client.newProducer()) {
+            for (int i = 0; i < DELAYED; i++) {
+                var unused = producer.send(job("delayed-" + i).deliveredAfter(Duration.ofDays(1)));
+            }
+            producer.send(job(DEAD)).join();
+            producer.send(job(HELD).withMessageId(HELD)).join();
+            eventually("a leased and a dead message")
+                    .until(() -> delivered.contains(HELD) && counts(client).dead() == 1);
+            try (Meanwhile feed = brokers.feed(JOBS, written)) {
+                for (int round = 0; round < MOVES; round++) {
+                    move(brokers, JOBS, round);
+                    producer.send(job("repeated").withMessageId(HELD)).join();
+                    String next = Integer.toString(written.get() + 1);
+                    eventually("a delivery").until(() -> delivered.contains(next));
+                }
+                feed.finish();
+            }
+        } finally {
+            release.countDown();
+        }
+        client.queues().postpone(JOBS, 0, 7, Duration.ZERO);
+        eventually("all acks")
+                .untilAsserted(() -> assertThat(counts(client))
+                        .extracting(
+                                QueueDescription.Partition::acked,
+                                QueueDescription.Partition::dead,
+                                QueueDescription.Partition::pending)
+                        .containsExactly(written.get() + 2L, 1L, DELAYED - 1L));
+        assertEachOnce(delivered, written.get(), HELD, DEAD, "delayed-7");
+        report(MOVES + " moves of a queue with a leased, a dead and " + DELAYED + " delayed messages: each of "
+                + delivered.size() + " messages was delivered once, and no repeated id");
+    }
+
+    private static ProducerRecord job(String value) {
+        return ProducerRecord.of(JOBS, value.getBytes(UTF_8));
+    }
+
+    private static QueueDescription.Partition counts(MillraceClient client) {
+        return client.queues().describe(JOBS).partitions().get(0);
+    }
+
+    private static void assertEachOnce(Queue<String> delivered, int numbers, String... others) {
+        assertThat(delivered)
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.concat(MovingCluster.numbers(numbers).stream(), Stream.of(others))
+                                .toList());
+    }
+
+    private static void moveUnderAmqpConsumers(MovingCluster brokers) throws Exception {
+        Queue<String> delivered = new ConcurrentLinkedQueue<>();
+        CompletableFuture<Closeable> heldAck = new CompletableFuture<>();
+        AtomicInteger written = new AtomicInteger();
+        try (Connection first = connect(brokers, 1);
+                Connection second = connect(brokers, 2);
+                Connection third = connect(brokers, 3)) {
+            Channel publisher = third.createChannel();
+            publisher.queueDeclare(TASKS, true, false, false, Map.of());
+            publisher.confirmSelect();
+            for (Channel consumer : List.of(first.createChannel(), second.createChannel())) {
+                consumer.basicQos(8);
+                consumer.basicConsume(
+                        TASKS,
+                        false,
+                        (tag, message) -> {
+                            String value = MovingCluster.text(message.getBody());
+                            delivered.add(value);
+                            Closeable ack = () ->
+                                    consumer.basicAck(message.getEnvelope().getDeliveryTag(), false);
+                            if (!value.equals(HELD) || !heldAck.complete(ack)) {
+                                ack.close();
+                            }
+                        },
+                        tag -> {});
+            }
+            publish(publisher, HELD);
+            eventually("an unacknowledged message").until(heldAck::isDone);
+            String topic = brokers.client.queues().describe(TASKS).queue().topic();
+            try (Meanwhile feed = Meanwhile.run("publisher", goesOn -> {
+                while (goesOn.getAsBoolean()) {
+                    publish(publisher, Integer.toString(written.getAndIncrement()));
+                }
+            })) {
+                for (int round = 0; round < MOVES; round++) {
+                    move(brokers, topic, round);
+                    String next = Integer.toString(written.get());
+                    eventually("a delivery").failFast(feed::check).until(() -> delivered.contains(next));
+                }
+                feed.finish();
+            }
+            heldAck.join().close();
+            eventually("all acks")
+                    .until(() -> brokers.client
+                                    .queues()
+                                    .describe(TASKS)
+                                    .partitions()
+                                    .get(0)
+                                    .acked()
+                            == written.get() + 1);
+            assertThat(publisher.messageCount(TASKS)).isZero();
+        }
+        assertEachOnce(delivered, written.get(), HELD);
+        report(MOVES + " moves of an AMQP queue with an unacknowledged message: each of " + delivered.size()
+                + " messages was delivered once");
+    }
+
+    private static void publish(Channel channel, String value) throws InterruptedException {
+        try {
+            channel.basicPublish("", TASKS, null, value.getBytes(UTF_8));
+            channel.waitForConfirmsOrDie(MovingCluster.PATIENCE.toMillis());
+        } catch (IOException | TimeoutException e) {
+            throw new AssertionError("message " + value + " was not confirmed", e);
+        }
+    }
+
+    private static Connection connect(MovingCluster brokers, int broker) throws IOException, TimeoutException {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setHost("127.0.0.1");
+        factory.setPort(brokers.cluster.broker(broker).port("amqp"));
+        factory.setAutomaticRecoveryEnabled(false);
+        return factory.newConnection();
+    }
+}

@@ -1,0 +1,237 @@
+package io.millrace.it.reassign;
+
+import static io.millrace.it.reassign.MovingCluster.eventually;
+import static io.millrace.it.reassign.MovingCluster.report;
+import static io.millrace.it.reassign.MovingCluster.size;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Lists;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
+import io.millrace.client.NewTopic;
+import io.millrace.client.Producer;
+import io.millrace.it.load.KafkaWorkload;
+import io.millrace.it.load.Meanwhile;
+import io.millrace.it.load.Program;
+import io.millrace.replication.state.row.Slots;
+import io.millrace.replication.state.transaction.ProducerEpoch;
+import io.millrace.testing.FullStage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * All slots and partitions move under live groups and a transactional copier that aborts some transactions. With
+ * {@code -Dmillrace.kafka-lib=DIRECTORY}, Kafka's TransactionalMessageCopier from the jars there copies as well.
+ */
+@FullStage
+@Timeout(1800)
+class ReassignedTransactionsIT {
+    private static final int IDLE_IDS = size(1_000, 100_000);
+    private static final int PARTITIONS = 2;
+    private static final String COPIER = "copier";
+    private static final String TOOL = "tool";
+
+    private final AtomicInteger written = new AtomicInteger();
+    private final AtomicInteger copied = new AtomicInteger();
+
+    @Test
+    void theCommittedOutputEqualsTheInput(@TempDir Path directory) {
+        String lib = System.getProperty("millrace.kafka-lib", "");
+        List<String> outputs = lib.isEmpty() ? List.of(COPIER) : List.of(COPIER, TOOL);
+        try (MovingCluster brokers = new MovingCluster(directory)) {
+            List<String> topics = List.of("input", COPIER, TOOL, MovingCluster.LOAD);
+            topics.forEach(topic -> brokers.client.admin().createTopicIfAbsent(NewTopic.of(topic, PARTITIONS)));
+            List<ProducerEpoch> idle = initIdleIds(brokers);
+            if (!lib.isEmpty()) {
+                writeBacklog(brokers);
+            }
+            try (KafkaWorkload groups = new KafkaWorkload(brokers.kafka(), MovingCluster.LOAD, brokers.load.history());
+                    Meanwhile feed = brokers.feed("input", written);
+                    Meanwhile copier = Meanwhile.run(COPIER, goesOn -> copy(brokers.kafka(), goesOn));
+                    Meanwhile tool = Meanwhile.run(TOOL, goesOn -> runTool(lib, directory, brokers.kafka(), goesOn))) {
+                eventually("the clients")
+                        .until(() -> groups.hasPassed(0)
+                                && outputs.stream()
+                                        .noneMatch(
+                                                output -> brokers.read(output).isEmpty()));
+                for (String topic : topics) {
+                    IntStream.range(0, PARTITIONS).forEach(number -> brokers.mover.move(topic, number));
+                    MovingCluster.awaitMore("a commit", () -> {
+                        copier.check();
+                        return copied.get();
+                    });
+                }
+                int slots = moveSlots(brokers);
+                feed.finish();
+                for (String output : outputs) {
+                    eventually("all of " + output)
+                            .atMost(Duration.ofMinutes(10))
+                            .pollInterval(Duration.ofMillis(300))
+                            .failFast(() -> {
+                                copier.check();
+                                tool.check();
+                            })
+                            .until(() -> brokers.read(output).size() >= written.get());
+                }
+                copier.finish();
+                tool.finish();
+                groups.finish();
+                outputs.forEach(output -> assertThat(brokers.values(output))
+                        .containsExactlyInAnyOrderElementsOf(MovingCluster.numbers(written.get())));
+                assertThat(initIdleIds(brokers).stream()
+                                .map(ProducerEpoch::producerId)
+                                .toList())
+                        .isEqualTo(idle.stream().map(ProducerEpoch::producerId).toList());
+                report(slots + " slots and all partitions moved with " + IDLE_IDS
+                        + " idle transactional ids: the output of " + outputs + " equals the " + written
+                        + " input records, and generations stayed");
+            }
+            brokers.verify();
+        }
+    }
+
+    /** Moves all slots, or at the usual size the ranges with those of the live clients. Returns their number. */
+    private static int moveSlots(MovingCluster brokers) {
+        List<Integer> homes = brokers.mover.metadata().image().slots();
+        List<Integer> live = Stream.concat(KafkaWorkload.GROUPS.stream(), Stream.of(COPIER, TOOL))
+                .map(name -> Slots.of(Namespace.DEFAULT.qualify(name).key()))
+                .toList();
+        List<List<Integer>> ranges =
+                IntStream.range(0, homes.size()).boxed().collect(Collectors.groupingBy(homes::get)).values().stream()
+                        .flatMap(all -> Lists.partition(all, Reassignment.MAX_SLOTS).stream())
+                        .sorted(Comparator.comparing(some -> Collections.disjoint(some, live)))
+                        .limit(size(live.size(), homes.size()))
+                        .toList();
+        ranges.forEach(brokers.mover::moveSlots);
+        return ranges.stream().mapToInt(List::size).sum();
+    }
+
+    /** An id that was lost would get another producer id. */
+    private static List<ProducerEpoch> initIdleIds(MovingCluster brokers) {
+        List<ProducerEpoch> all = new ArrayList<>();
+        Partitions routes = brokers.cluster.broker(1).broker.core().partitions();
+        for (List<String> ids : Lists.partition(MovingCluster.numbers(IDLE_IDS), 500)) {
+            all.addAll(eventually("transactional ids")
+                    .ignoreExceptions()
+                    .until(
+                            () -> ids.stream()
+                                    .map(id -> {
+                                        int leader = routes.leader(routes.home(Namespace.DEFAULT.qualify(id)))
+                                                .broker();
+                                        return brokers.cluster
+                                                .broker(leader)
+                                                .broker
+                                                .core()
+                                                .transactions()
+                                                .init(Caller.BROKER, id, ProducerEpoch.NONE, 60_000);
+                                    })
+                                    .toList()
+                                    .stream()
+                                    .map(CompletableFuture::join)
+                                    .toList(),
+                            any -> true));
+        }
+        return all;
+    }
+
+    /** Any error ends the copier, since a move must cause only those that the client retries itself. */
+    private void copy(String bootstrap, BooleanSupplier goesOn) {
+        Map<String, Object> reading = Map.of(
+                "bootstrap.servers",
+                bootstrap,
+                "group.id",
+                COPIER,
+                "group.protocol",
+                "consumer",
+                "enable.auto.commit",
+                false,
+                "auto.offset.reset",
+                "earliest");
+        try (var consumer = new KafkaConsumer<>(reading, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+                var producer = new KafkaProducer<>(
+                        Map.of("bootstrap.servers", bootstrap, "transactional.id", COPIER),
+                        new ByteArraySerializer(),
+                        new ByteArraySerializer())) {
+            producer.initTransactions();
+            consumer.subscribe(List.of("input"));
+            for (int count = 0; goesOn.getAsBoolean(); ) {
+                var records = consumer.poll(Duration.ofMillis(100));
+                if (records.isEmpty()) {
+                    continue;
+                }
+                producer.beginTransaction();
+                for (var one : records) {
+                    var unused = producer.send(new ProducerRecord<>(COPIER, one.key(), one.value()));
+                }
+                producer.sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
+                producer.flush();
+                if (++count % 3 == 0) {
+                    producer.abortTransaction();
+                    var committed = consumer.committed(consumer.assignment());
+                    consumer.assignment()
+                            .forEach(one -> consumer.seek(
+                                    one, Objects.requireNonNullElse(committed.get(one), new OffsetAndMetadata(0))));
+                } else {
+                    producer.commitTransaction();
+                    copied.addAndGet(records.count());
+                }
+            }
+        }
+    }
+
+    /** Keeps the tool busy during the moves. */
+    private void writeBacklog(MovingCluster brokers) {
+        try (Producer producer = brokers.client.newProducer()) {
+            while (written.get() < 10_000) {
+                byte[] number = Integer.toString(written.getAndIncrement()).getBytes(UTF_8);
+                var unused = producer.send(io.millrace.client.ProducerRecord.of("input", number, number));
+            }
+        }
+    }
+
+    /** The tool exits when it has copied the records that it found at its start. */
+    private static void runTool(String lib, Path directory, String bootstrap, BooleanSupplier goesOn) {
+        List<String> command =
+                new ArrayList<>(List.of("java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", lib + "/*"));
+        command.addAll(List.of(("org.apache.kafka.tools.TransactionalMessageCopier --broker-list " + bootstrap
+                        + " --input-topic input --input-partition -1 --output-topic tool --consumer-group tool --group-mode"
+                        + " --use-group-metadata --enable-random-aborts --transactional-id tool --transaction-size 50")
+                .split(" ")));
+        while (!lib.isEmpty() && goesOn.getAsBoolean()) {
+            try (Program tool = Program.start(directory, Map.of(), command)) {
+                eventually("the tool")
+                        .atMost(Duration.ofMinutes(20))
+                        .until(() -> !tool.isAlive() || !goesOn.getAsBoolean());
+                assertThat(tool.output()).doesNotContain("unexpected error", "Exception in thread");
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+}
