@@ -1,18 +1,12 @@
 package io.millrace.broker.group;
 
-import io.millrace.broker.leader.LeaderClient;
-import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.ShardEntry;
-import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
@@ -29,8 +23,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,9 +33,6 @@ import org.slf4j.LoggerFactory;
  */
 record GroupPositions(Router router, PositionCalls calls, Executor executor, LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupPositions.class);
-
-    /** Maximum number of orders in one call, so that an entry's header stays small. */
-    private static final int ORDERS_AT_ONCE = 500;
 
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -84,50 +73,16 @@ record GroupPositions(Router router, PositionCalls calls, Executor executor, Lon
     /**
      * Executes orders in the shards of their partitions, and returns their results in any order. Blocks.
      *
-     * @param deadlines returns the deadline of the next shard
+     * @param deadlines returns the deadline of the next call
      */
     List<PositionStanding> carryOut(UUID group, List<PositionOrder> orders, LongSupplier deadlines) {
-        long deadlineNanos = deadlines.getAsLong();
-        Map<PartitionId, PositionStanding> results = new LinkedHashMap<>();
-        Retry retry = router.leaders().retry(ShardEntry.METADATA_SHARD);
-        for (List<PositionOrder> open = orders; !open.isEmpty(); ) {
-            ClusterImage image = router.partitions().image();
-            open.stream()
-                    .filter(order -> image.topic(order.partition().topic()) != null)
-                    .collect(Collectors.groupingBy(order -> Partitions.shardOf(image, order.partition())))
-                    .forEach((shard, some) -> carryOut(new Route(shard, image), group, some, deadlines.getAsLong())
-                            .forEach(one -> results.put(one.partition(), one)));
-            open = open.stream()
-                    .filter(order -> mayHaveMoved(results.get(order.partition()), image, deadlineNanos))
-                    .toList();
-            if (!open.isEmpty()) {
-                retry.await(deadlineNanos - nanos.getAsLong());
-            }
-        }
-        return List.copyOf(results.values());
-    }
-
-    private boolean mayHaveMoved(@Nullable PositionStanding result, ClusterImage used, long deadlineNanos) {
-        if (result == null || result.fault() == null || deadlineNanos - nanos.getAsLong() <= 0) {
-            return false;
-        }
-        ErrorCode code = result.fault().code();
-        return (LeaderClient.isFailover(code) || code == ErrorCode.TOPIC_NOT_READY)
-                && (used.layout().isReassigning(result.partition()) || router.mayRepeat(used, deadlineNanos));
-    }
-
-    private List<PositionStanding> carryOut(Route route, UUID group, List<PositionOrder> orders, long deadlineNanos) {
-        List<PositionStanding> all = new ArrayList<>();
-        for (int from = 0; from < orders.size(); from += ORDERS_AT_ONCE) {
-            List<PositionOrder> some = orders.subList(from, Math.min(orders.size(), from + ORDERS_AT_ONCE));
-            try {
-                all.addAll(calls.call(route, group, some, deadlineNanos));
-            } catch (FaultException e) {
-                Fault fault = e.fault();
-                some.forEach(order -> all.add(PositionStanding.failed(order.partition(), fault)));
-            }
-        }
-        return all;
+        Map<PartitionId, PositionOrder> byPartition = new LinkedHashMap<>();
+        orders.forEach(order -> byPartition.put(order.partition(), order));
+        return router.each(
+                List.copyOf(byPartition.keySet()),
+                deadlines.getAsLong(),
+                (route, some) -> calls.call(
+                        route, group, some.stream().map(byPartition::get).toList(), deadlines.getAsLong()));
     }
 
     /**

@@ -4,13 +4,13 @@ import com.google.common.base.Ascii;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.hash.Hashing;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -35,7 +35,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +44,6 @@ import org.jspecify.annotations.Nullable;
 public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
     private static final int MAX_PER_TOPIC = 100;
     private static final int NAME_PART_LENGTH = 60;
-    private static final int PARTITIONS_AT_ONCE = 500;
 
     /** Registers the handler of the call that reads and resets offsets. */
     public void register() {
@@ -153,33 +151,25 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
     private List<PositionStanding> call(
             Named queue, Collection<Integer> numbers, Map<Integer, Long> resets, long deadlineNanos) {
         UUID topic = queue.topic().id();
-        LeaderClient leaders = admin.commands().leaders();
-        List<PositionStanding> all = new ArrayList<>();
-        numbers.stream()
-                .collect(Collectors.groupingBy(number -> Partitions.shardOf(queue.topic(), number)))
-                .forEach((shard, inShard) -> {
-                    for (List<Integer> some : Lists.partition(inShard, PARTITIONS_AT_ONCE)) {
-                        ShareOffsetsRequest request = ShareOffsetsRequest.newBuilder()
-                                .setTopicId(IdBytes.of(topic))
-                                .setQueueId(IdBytes.of(queue.queue().id()))
-                                .addAllNumbers(some)
-                                .putAllResets(Maps.filterKeys(resets, Set.copyOf(some)::contains))
-                                .build();
-                        try {
-                            leaders.call(
-                                            shard,
-                                            leaders.failover(deadlineNanos).withShortAttempts(),
-                                            PeerServiceGrpc.getShareOffsetsMethod(),
-                                            request)
-                                    .getPartitionsList()
-                                    .forEach(one -> all.add(standing(topic, one)));
-                        } catch (FaultException e) {
-                            some.forEach(number ->
-                                    all.add(PositionStanding.failed(new PartitionId(topic, number), e.fault())));
-                        }
-                    }
-                });
-        return all;
+        Router router = admin.commands().router();
+        List<PartitionId> all = numbers.stream()
+                .map(number -> Partitions.idOf(queue.topic(), number))
+                .toList();
+        return router.each(all, deadlineNanos, (route, ids) -> {
+            List<Integer> some = Lists.transform(ids, PartitionId::number);
+            ShareOffsetsRequest request = ShareOffsetsRequest.newBuilder()
+                    .setTopicId(IdBytes.of(topic))
+                    .setQueueId(IdBytes.of(queue.queue().id()))
+                    .addAllNumbers(some)
+                    .putAllResets(Maps.filterKeys(resets, Set.copyOf(some)::contains))
+                    .build();
+            return router
+                    .call(route, PeerServiceGrpc.getShareOffsetsMethod(), request, deadlineNanos)
+                    .getPartitionsList()
+                    .stream()
+                    .map(one -> standing(topic, one))
+                    .toList();
+        });
     }
 
     private static PositionStanding standing(UUID topic, ShareOffset in) {

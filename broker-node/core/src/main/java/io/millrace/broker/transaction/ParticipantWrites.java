@@ -85,7 +85,7 @@ public final class ParticipantWrites {
 
     private CompletableFuture<?> execute(
             PartitionId id, ShardCommand<ShardCommand.PositionsStored> command, Retries retries) {
-        return retries.run(ParticipantWrites::isRepeated, () -> calls.execute(shardOf(id), command));
+        return retries.run(ParticipantWrites::isRepeated, () -> calls.execute(() -> shardOf(id), command));
     }
 
     /** A refusal by the fence is final, because the transaction has ended. A position may have been deleted. */

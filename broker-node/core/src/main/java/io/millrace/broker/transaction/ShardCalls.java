@@ -22,6 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -54,14 +55,15 @@ public final class ShardCalls {
         this.nanos = nanos;
     }
 
-    /** Executes a command at the leader of a shard. The future also fails with a refusal. */
-    <R extends CommandResult> CompletableFuture<R> execute(int shard, ShardCommand<R> command) {
+    /** Executes a command in a shard, which is looked up again after a move. The future also fails with a refusal. */
+    <R extends CommandResult> CompletableFuture<R> execute(IntSupplier route, ShardCommand<R> command) {
+        int shard = route.getAsInt();
         Shard local = partitions.replica(shard);
         if (local != null && local.leadership().leading()) {
             return here(local, command);
         }
         long deadline = nanos.getAsLong() + TIMEOUT_NANOS;
-        return blocking(shard, () -> commands.execute(shard, command, "shard/" + shard, deadline));
+        return blocking(shard, () -> commands.execute(image -> route.getAsInt(), command, "shard/" + shard, deadline));
     }
 
     /** Executes a command in a replica of this broker, which fails unless it leads. */

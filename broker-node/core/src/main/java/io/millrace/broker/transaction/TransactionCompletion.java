@@ -97,12 +97,14 @@ final class TransactionCompletion {
         ClusterImage image = partitions.image();
         MarkerPlan plan = MarkerPlan.of(prepared, now.participants(), image.version(), id -> shardOf(image, id));
         List<CompletableFuture<MarkersWritten>> writes = new ArrayList<>();
-        plan.commands().forEach((shard, commands) -> commands.forEach(one -> writes.add(calls.execute(shard, one))));
+        plan.commands()
+                .forEach((shard, commands) -> commands.forEach(one -> writes.add(calls.execute(() -> shard, one))));
         return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> {
                     if (!plan.isComplete()
                             || !writes.stream().allMatch(one -> one.join().isComplete())) {
-                        throw Faults.failed(ErrorCode.TOPIC_NOT_READY, "", "A partition is being created or deleted.");
+                        throw Faults.failed(
+                                ErrorCode.TOPIC_NOT_READY, "", "A partition is being created, deleted or moved.");
                     }
                 });
     }

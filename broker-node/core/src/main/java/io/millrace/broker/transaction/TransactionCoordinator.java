@@ -122,7 +122,7 @@ public final class TransactionCoordinator {
             QualifiedName name, ProducerEpoch producer, Mode mode, List<PartitionId> added) {
         int count = Math.min(added.size(), TransactionCommand.PARTITIONS_AT_ONCE);
         CompletableFuture<TransactionTag> first = calls.execute(
-                        partitions.home(name),
+                        () -> partitions.home(name),
                         new AddParticipants(
                                 name.key(),
                                 producer,

@@ -116,7 +116,7 @@ final class TransactionSweep {
                         row,
                         checks.computeIfAbsent(
                                 new CheckTransaction(tag.id(), row.key().producerId(), tag.number()),
-                                check -> calls.execute(homes.applyAsInt(QualifiedName.ofKey(tag.id())), check)));
+                                check -> calls.execute(() -> homes.applyAsInt(QualifiedName.ofKey(tag.id())), check)));
             }
         }
         suspects.forEach((row, check) -> {

@@ -1,17 +1,26 @@
 package io.millrace.broker.metadata.routing;
 
+import com.google.common.collect.Lists;
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.Retry;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.PartitionId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * repeated with the new metadata. Operations must be idempotent. Thread safe.
  */
 public record Router(Partitions partitions, LeaderClient leaders, LongSupplier nanos) {
+
+    /** Maximum number of partitions in one call, so that an entry's header stays small. */
+    private static final int PARTITIONS_AT_ONCE = 500;
 
     /** Runs an operation that takes its routes from the given image, and makes its calls with {@link #policy}. Blocks. */
     public <T extends @Nullable Object> T run(long deadlineNanos, Function<ClusterImage, T> operation) {
@@ -38,6 +50,52 @@ public record Router(Partitions partitions, LeaderClient leaders, LongSupplier n
                 }
             }
         }
+    }
+
+    /**
+     * Reads or changes offsets with calls to the shards of their partitions, and repeats those that a move may have
+     * failed. Blocks.
+     *
+     * @return a result or fault for each partition, in any order; nothing if its topic was deleted before
+     */
+    public List<PositionStanding> each(
+            List<PartitionId> all,
+            long deadlineNanos,
+            BiFunction<Route, List<PartitionId>, List<PositionStanding>> call) {
+        Map<PartitionId, PositionStanding> results = new LinkedHashMap<>();
+        Retry retry = leaders.retry(ShardEntry.METADATA_SHARD);
+        for (List<PartitionId> open = all; !open.isEmpty(); ) {
+            ClusterImage image = partitions.image();
+            List<PartitionId> existing =
+                    open.stream().filter(id -> image.topic(id.topic()) != null).toList();
+            existing.stream()
+                    .collect(Collectors.groupingBy(id -> new Route(Partitions.shardOf(image, id), image)))
+                    .forEach((route, inShard) -> {
+                        for (List<PartitionId> some : Lists.partition(inShard, PARTITIONS_AT_ONCE)) {
+                            try {
+                                call.apply(route, some).forEach(one -> results.put(one.partition(), one));
+                            } catch (FaultException e) {
+                                some.forEach(id -> results.put(id, PositionStanding.failed(id, e.fault())));
+                            }
+                        }
+                    });
+            open = existing.stream()
+                    .filter(id -> mayHaveMoved(results.get(id), image, deadlineNanos))
+                    .toList();
+            if (!open.isEmpty()) {
+                retry.await(deadlineNanos - nanos.getAsLong());
+            }
+        }
+        return List.copyOf(results.values());
+    }
+
+    private boolean mayHaveMoved(@Nullable PositionStanding result, ClusterImage used, long deadlineNanos) {
+        if (result == null || result.fault() == null || deadlineNanos - nanos.getAsLong() <= 0) {
+            return false;
+        }
+        ErrorCode code = result.fault().code();
+        return (LeaderClient.isFailover(code) || code == ErrorCode.TOPIC_NOT_READY)
+                && (used.layout().isReassigning(result.partition()) || mayRepeat(used, deadlineNanos));
     }
 
     /** Whether there is newer metadata than an operation has used, and time to repeat it. */
