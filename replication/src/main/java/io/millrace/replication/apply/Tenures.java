@@ -3,6 +3,7 @@ package io.millrace.replication.apply;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.row.ReassignmentRow;
 import io.millrace.replication.state.row.Slots;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,10 +20,12 @@ public final class Tenures {
     private final AtomicLongArray slots = new AtomicLongArray(Slots.COUNT);
     private final Map<UUID, Map<Integer, Long>> topics = new ConcurrentHashMap<>();
     private final PartitionTable table;
+    private BitSet fencedSlots; // used only by the apply thread
 
     Tenures(PartitionTable table, ReassignmentRow state) {
         this.table = table;
-        state.fencedSlots().stream().forEach(slot -> slots.set(slot, NOT_SERVED));
+        this.fencedSlots = state.fencedSlots();
+        fencedSlots.stream().forEach(slot -> slots.set(slot, NOT_SERVED));
     }
 
     public long of(int slot) {
@@ -37,15 +40,11 @@ public final class Tenures {
 
     /** Returns whether the fence of a slot has changed. */
     boolean update(ReassignmentRow state, long raftIndex) {
-        boolean hasChanged = false;
-        for (int slot = 0; slot < Slots.COUNT; slot++) {
-            boolean isFenced = state.fencedSlots().get(slot);
-            if (isFenced != (slots.get(slot) == NOT_SERVED)) {
-                slots.set(slot, isFenced ? NOT_SERVED : raftIndex);
-                hasChanged = true;
-            }
-        }
-        return hasChanged;
+        BitSet changed = (BitSet) fencedSlots.clone();
+        fencedSlots = state.fencedSlots();
+        changed.xor(fencedSlots);
+        changed.stream().forEach(slot -> slots.set(slot, fencedSlots.get(slot) ? NOT_SERVED : raftIndex));
+        return !changed.isEmpty();
     }
 
     /** Must be called before the partition enters the table. */

@@ -364,10 +364,11 @@ public final class Shard implements AutoCloseable {
     private UniqueIds.@Nullable Look look(NewBatch batch) {
         MessageIds ids = batch.ids();
         ShardWriter started = writer;
-        if (ids == null || started == null) {
+        if (ids == null) {
             return null;
         }
-        long asOf = started.appliedEntry(); // read before the view is opened, which then contains at least that entry
+        // Read before the view is opened, which then contains at least that entry.
+        long asOf = started == null ? -1 : started.appliedEntry();
         Partition partition = machine.table().get(batch.partition());
         return viewing(rows -> UniqueIds.look(rows, partition == null ? 0 : partition.handle(), ids, asOf));
     }

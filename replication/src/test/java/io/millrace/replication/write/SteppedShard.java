@@ -6,6 +6,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.Batches;
 import io.millrace.replication.Isolation;
+import io.millrace.replication.Leadership;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.ReplicatedLog.Proposal;
 import io.millrace.replication.ShardConfig;
@@ -50,6 +51,7 @@ public final class SteppedShard {
     private final EntryAssembler assembler;
     private final ShardClock clock;
     private final Consumer<CommandResult> results;
+    private Runnable afterEntry = () -> {};
     private long term = 1;
     private boolean isImmediate;
 
@@ -130,6 +132,7 @@ public final class SteppedShard {
             EntryResult result = commit(next);
             assembler.applied(next.number());
             next.entry().succeed(result);
+            afterEntry.run();
         }
     }
 
@@ -144,6 +147,23 @@ public final class SteppedShard {
         inFlight.clear();
         var unused = assembler.reset();
         term++;
+        afterEntry.run();
+    }
+
+    /** Lets the shard know that it leads, after some more terms. No entry may be in flight. */
+    public void lead(int skippedTerms) {
+        term += skippedTerms;
+        shard.machine().onLeadership(new Leadership(term, Leadership.Role.LEADING, "b1-1"));
+    }
+
+    /** Runs a check after each entry, once its requests are answered. */
+    public void afterEntry(Runnable check) {
+        afterEntry = check;
+    }
+
+    /** Returns the stored bytes of an extent. */
+    public ByteBuffer bytes(Extent extent) {
+        return read(extent, 0, ByteBuffer.allocate(extent.length())).flip();
     }
 
     private EntryResult commit(InFlight next) {

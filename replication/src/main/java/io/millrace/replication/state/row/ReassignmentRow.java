@@ -153,8 +153,10 @@ public record ReassignmentRow(
     }
 
     private static BitSet bitmap(ByteBuffer in) {
-        byte[] bytes = new byte[BITMAP_BYTES];
-        in.get(bytes);
-        return BitSet.valueOf(bytes);
+        long[] words = new long[BITMAP_BYTES / Long.BYTES];
+        for (int i = 0; i < words.length; i++) {
+            words[i] = Long.reverseBytes(in.getLong());
+        }
+        return BitSet.valueOf(words);
     }
 }

@@ -47,11 +47,11 @@ public final class UniqueIds {
      *
      * @param asOf the last entry that the index certainly contained
      */
-    public record Look(MessageIds ids, SeenIds seen, long asOf) {}
+    public record Look(int partition, MessageIds ids, SeenIds seen, long asOf) {}
 
     /** Reads the index. Any thread. */
     public static Look look(Rows rows, int partition, MessageIds ids, long asOf) {
-        return new Look(ids, IdRows.find(rows, partition, ids), asOf);
+        return new Look(partition, ids, IdRows.find(rows, partition, ids), asOf);
     }
 
     /**
@@ -105,7 +105,10 @@ public final class UniqueIds {
      */
     public Fresh judge(NewBatch batch, Look look, int partition, Supplier<Rows> applied, long now) {
         MessageIds ids = look.ids();
-        SeenIds seen = look.asOf() + 1 >= from ? look.seen() : IdRows.find(applied.get(), partition, ids);
+        // The partition may have arrived from another shard since the look.
+        SeenIds seen = look.partition() == partition && look.asOf() + 1 >= from
+                ? look.seen()
+                : IdRows.find(applied.get(), partition, ids);
         Map<Integer, Long> repeated = new TreeMap<>();
         Map<Id, Integer> own = new HashMap<>();
         for (int i = 0; i < ids.count(); i++) {

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.reassignment.ReassignmentCommand;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,7 +28,7 @@ public final class ReassignmentChanges {
      * Added to the leader epoch of a partition that moves. A broker with old metadata still announces the old base plus
      * the source's term, which keeps rising, and clients ignore a leader with a lower epoch.
      */
-    public static final long EPOCH_GAP = 32_768;
+    public static final long EPOCH_GAP = ReassignmentCommand.EPOCH_GAP;
 
     /** Leaves room for the terms of the partition's last shard. */
     private static final long MAX_EPOCH_BASE = Integer.MAX_VALUE - (1 << 24);
