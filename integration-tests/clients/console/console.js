@@ -69,7 +69,7 @@ async function publish(count) {
 const PAGES = {
   overview: '#/', topics: '#/topics', records: '#/topic/orders', partitions: '#/topic/orders/partitions', settings: '#/topic/orders/settings',
   publish: '#/topic/orders/publish', many: `#/topic/${WIDE}/partitions`, groups: '#/groups', group: '#/group/billing', queues: '#/queues',
-  queue: '#/queue/emails', brokers: '#/brokers',
+  queue: '#/queue/emails', transactions: '#/transactions', brokers: '#/brokers',
 };
 const LOOKS = {
   light: { colorScheme: 'light', viewport: { width: 1280, height: 860 } },

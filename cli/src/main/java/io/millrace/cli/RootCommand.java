@@ -29,6 +29,7 @@ import io.millrace.cli.record.ProduceCommand;
 import io.millrace.cli.record.TailCommand;
 import io.millrace.cli.record.WorkCommand;
 import io.millrace.cli.topic.TopicCommand;
+import io.millrace.cli.transaction.TransactionCommand;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -51,6 +52,7 @@ import picocli.CommandLine.Spec;
             TailCommand.class,
             GroupCommand.class,
             QueueCommand.class,
+            TransactionCommand.class,
             WorkCommand.class,
             ExchangeCommand.class,
             ConnectionCommand.class,

@@ -110,7 +110,7 @@ final class AtomicWrites {
         return stored;
     }
 
-    private static PublishRecord message(ProducerRecord record) {
+    static PublishRecord message(ProducerRecord record) {
         PublishRecord.Builder message = PublishRecord.newBuilder();
         byte @Nullable [] key = record.key();
         byte @Nullable [] value = record.value();

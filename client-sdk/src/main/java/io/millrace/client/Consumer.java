@@ -472,9 +472,10 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /** Returns whether a group assigns and revokes the partitions of this consumer. */
-    boolean isMember() {
-        return member != null;
+    /** Returns null unless a group assigns and revokes the partitions of this consumer. */
+    @Nullable
+    PollingMember member() {
+        return member;
     }
 
     String requireGroup() {

@@ -10,6 +10,7 @@ import io.millrace.client.transport.Connections;
 import io.millrace.common.Threads;
 import io.millrace.time.Time;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -147,6 +148,31 @@ public final class MillraceClient implements AutoCloseable {
      */
     public Transformation transform(Consumer consumer, Function<ConsumerRecord, List<ProducerRecord>> change) {
         return new Transformation(atomicWrites, positions, consumer, change);
+    }
+
+    /** As {@link #transactions(String, Duration)}, with a timeout of 30 s. */
+    public Transactions transactions(String transactionalId) {
+        return transactions(transactionalId, Transactions.DEFAULT_TIMEOUT);
+    }
+
+    /**
+     * Starts a transactional producer. Blocks until earlier producers with this ID are fenced, and their open transaction
+     * is aborted. Call it once, and keep the result.
+     *
+     * @param transactionalId unique to this producer, and the same after a restart
+     * @param timeout the broker aborts a transaction this long after its first write
+     */
+    public Transactions transactions(String transactionalId, Duration timeout) {
+        return new Transactions(
+                new TransactionSession(
+                        TransactionSession.coordinatorIn(cluster, calls.timeoutNanos()), transactionalId, timeout),
+                interceptors,
+                positions);
+    }
+
+    /** Returns the admin API for transactions. */
+    public TransactionAdmin transactionAdmin() {
+        return new TransactionAdmin(calls);
     }
 
     /** Creates a consumer configured by {@link ClientConfig#consumer()}. */

@@ -19,6 +19,7 @@ final class PollingMember {
     private final PolledHandling handling = new PolledHandling();
     private final Queue<Runnable> orders = new ConcurrentLinkedQueue<>();
     private final GroupAllotment allotment;
+    private boolean isHeld;
 
     PollingMember(Consumer consumer, Members members, Members.Profile profile, boolean mayLose, LongSupplier nanos) {
         this.consumer = consumer;
@@ -48,7 +49,15 @@ final class PollingMember {
         allotment.committed(partition, position);
     }
 
+    /** While a transaction holds the member, a poll neither finishes records nor changes the assignment. */
+    void hold(boolean now) {
+        isHeld = now;
+    }
+
     List<ConsumerRecord> poll(Duration timeout, int maxRecords) {
+        if (isHeld) {
+            return consumer.poll(timeout, maxRecords);
+        }
         finishAll();
         long deadline = nanos.getAsLong() + timeout.toNanos();
         while (true) {

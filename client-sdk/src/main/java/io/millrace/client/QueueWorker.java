@@ -2,6 +2,7 @@ package io.millrace.client;
 
 import io.millrace.client.queue.JobHandler;
 import io.millrace.client.queue.JobLoop;
+import io.millrace.error.Fault;
 import io.millrace.v1.RecordHeader;
 import io.millrace.v1.SettleAs;
 import java.time.Duration;
@@ -55,6 +56,10 @@ public final class QueueWorker implements AutoCloseable {
     @Override
     public void close() {
         loop.drain();
+    }
+
+    void fail(Fault why) {
+        loop.fail(why);
     }
 
     /** Converts the result of a handler to the settlement that is sent to the queue. */

@@ -4,15 +4,19 @@ import io.millrace.client.queue.JobLoop;
 import io.millrace.client.queue.JobSettings;
 import io.millrace.common.Threads;
 import io.millrace.error.FaultException;
+import io.millrace.v1.TransactionAck;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
 
 /** Configures a queue worker; {@link #handle} starts it. Not thread safe. */
 public final class QueueWorkerBuilder {
     private final MillraceClient client;
     private final String queue;
     private int concurrency = 1;
+    private Duration transactionTimeout = Transactions.DEFAULT_TIMEOUT;
     private Duration drainTimeout = Duration.ofSeconds(30);
 
     QueueWorkerBuilder(MillraceClient client, String queue) {
@@ -50,6 +54,48 @@ public final class QueueWorkerBuilder {
      */
     public QueueWorker handleTogether(int most, QueueBatchHandler handler) {
         return begin(Settings.intWithin("most", most, 1, 10_000), handler);
+    }
+
+    /** Sets how long a transaction may last after its first write. Default: 30 s. */
+    public QueueWorkerBuilder transactionTimeout(Duration timeout) {
+        this.transactionTimeout = timeout;
+        return this;
+    }
+
+    /**
+     * Starts a worker that handles each message in a transaction: the handler's records and the ack take effect together or
+     * not at all. A newer worker with the same ID fences this one, which then returns its messages and stops.
+     *
+     * @param transactionalId unique to this worker, and the same after a restart; its threads append -0, -1 and so on
+     * @throws MillraceException if the queue does not exist or no broker is reachable
+     */
+    public QueueWorker handleInTransaction(
+            String transactionalId, TransactionHandler<QueueMessage, Exception> handler) {
+        return handleInTransaction(
+                transactionalId, 1, (transaction, messages) -> handler.handle(transaction, messages.get(0)));
+    }
+
+    /** Starts such a worker with one transaction for each batch of messages, as in {@link #handleTogether}. */
+    public QueueWorker handleInTransaction(
+            String transactionalId, int most, TransactionHandler<List<QueueMessage>, Exception> handler) {
+        int batch = Settings.intWithin("most", most, 1, 10_000);
+        if (transactionalId.isEmpty()) {
+            throw new IllegalArgumentException("the transactional ID must not be empty");
+        }
+        TransactionalWork work = new TransactionalWork(
+                TransactionAck.newBuilder()
+                        .setQueue(queue)
+                        .setQueueId(client.queues().id(queue))
+                        .build(),
+                IntStream.range(0, concurrency)
+                        .mapToObj(thread -> client.transactions(transactionalId + "-" + thread, transactionTimeout))
+                        .toList(),
+                handler,
+                transactionTimeout,
+                client.time());
+        QueueWorker worker = begin(batch, work);
+        var unused = work.fatal().thenAccept(worker::fail);
+        return worker;
     }
 
     private QueueWorker begin(int batch, QueueBatchHandler handler) {

@@ -111,6 +111,18 @@ public final class Queues {
                         .toList());
     }
 
+    /** Returns the id that distinguishes a queue from others that had or will have its name. */
+    ByteString id(String queue) {
+        return brokers.call(
+                        Unary.DESCRIBE_QUEUE,
+                        DescribeQueueRequest.newBuilder()
+                                .setQueue(queue)
+                                .setMaxPartitions(1)
+                                .build())
+                .getQueue()
+                .getId();
+    }
+
     private static QueueDescription.Partition partition(QueuePartition wire) {
         return new QueueDescription.Partition(
                 wire.getPartition(),

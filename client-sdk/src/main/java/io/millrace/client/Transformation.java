@@ -77,7 +77,7 @@ public final class Transformation {
             write.send();
             return records.size();
         } catch (FencedException e) {
-            if (!consumer.isMember()) {
+            if (consumer.member() == null) {
                 throw e;
             }
             // Another member owns the partition; the next poll revokes it from this consumer.

@@ -3,11 +3,15 @@ package io.millrace.spring;
 import io.millrace.client.MillraceClient;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,11 +64,12 @@ final class HandlerContainer implements SmartLifecycle {
     @Override
     public synchronized void start() {
         isRunning = true;
+        Map<String, String> namesById = new HashMap<>();
         try {
             for (String name : beans.getBeanDefinitionNames()) {
                 Class<?> type = beans.getType(name, false);
                 if (type != null && beans.isSingleton(name)) {
-                    start(name, ClassUtils.getUserClass(type));
+                    start(name, ClassUtils.getUserClass(type), namesById);
                 }
             }
         } catch (RuntimeException e) {
@@ -73,19 +78,36 @@ final class HandlerContainer implements SmartLifecycle {
         }
     }
 
-    private void start(String bean, Class<?> type) {
+    /** @param namesById the handlers that were started so far, by transactional ID */
+    private void start(String bean, Class<?> type, Map<String, String> namesById) {
         Map<Method, MillraceHandler> found = MethodIntrospector.selectMethods(
                 type, (Method method) -> AnnotatedElementUtils.findMergedAnnotation(method, MillraceHandler.class));
         found.forEach((method, annotation) -> {
             Object target = beans.getBean(bean);
-            String name = bean + "." + method.getName();
+            String name = bean + "." + nameOf(method, found.keySet());
             HandlerMethod handler =
                     new HandlerMethod(target, AopUtils.selectInvocableMethod(method, target.getClass()), json);
-            running.put(
-                    name,
-                    new HandlerStart(name, annotation, beans::resolveEmbeddedValue).with(client.get(), handler, watch));
+            HandlerStart start = new HandlerStart(name, annotation, beans::resolveEmbeddedValue);
+            String other = start.transactionalId().isEmpty() ? null : namesById.put(start.transactionalId(), name);
+            if (other != null) {
+                throw new IllegalArgumentException(name + " and " + other
+                        + " would fence each other: give each its own transactional ID instead of "
+                        + start.transactionalId());
+            }
+            running.put(name, start.with(client.get(), handler, watch));
             LOG.info("Started handler {}", name);
         });
+    }
+
+    /** Adds the parameter types to the name of an overloaded handler. */
+    private static String nameOf(Method method, Set<Method> handlers) {
+        boolean isOverloaded = handlers.stream()
+                .anyMatch(other -> !other.equals(method) && other.getName().equals(method.getName()));
+        return isOverloaded
+                ? Arrays.stream(method.getParameterTypes())
+                        .map(Class::getTypeName)
+                        .collect(Collectors.joining(",", method.getName() + "(", ")"))
+                : method.getName();
     }
 
     /** Stops all handlers concurrently; running calls may finish. */

@@ -4,8 +4,11 @@ import io.millrace.client.Codec;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.PoisonException;
 import io.millrace.client.QueueMessage;
+import io.millrace.client.Transaction;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
@@ -13,6 +16,7 @@ import org.springframework.util.ReflectionUtils;
 final class HandlerMethod {
     private final Object target;
     private final Method method;
+    private final boolean isTransactional;
     private final boolean isWhole;
     private final @Nullable Codec<?> keys;
     private final Codec<?> values;
@@ -20,7 +24,9 @@ final class HandlerMethod {
     HandlerMethod(Object target, Method method, @Nullable JsonCodecs json) {
         this.target = target;
         this.method = method;
-        Class<?>[] wanted = method.getParameterTypes();
+        Class<?>[] all = method.getParameterTypes();
+        this.isTransactional = all.length > 0 && all[0] == Transaction.class;
+        Class<?>[] wanted = Arrays.copyOfRange(all, isTransactional ? 1 : 0, all.length);
         if (wanted.length < 1 || wanted.length > 2) {
             throw new IllegalArgumentException(method + " must have either one parameter (value) or two (key, value)");
         }
@@ -45,15 +51,28 @@ final class HandlerMethod {
         return json.of(type);
     }
 
-    /** @param whole the complete record or message */
-    void call(Object whole, byte @Nullable [] key, byte @Nullable [] value) throws Exception {
+    boolean isTransactional() {
+        return isTransactional;
+    }
+
+    /**
+     * @param transaction null unless the method {@link #isTransactional}
+     * @param whole the complete record or message
+     */
+    void call(@Nullable Transaction transaction, Object whole, byte @Nullable [] key, byte @Nullable [] value)
+            throws Exception {
         Object[] arguments = isWhole
                 ? new Object[] {whole}
                 : keys == null
                         ? new @Nullable Object[] {decode(values, value, "value")}
                         : new @Nullable Object[] {decode(keys, key, "key"), decode(values, value, "value")};
         try {
-            method.invoke(target, arguments);
+            method.invoke(
+                    target,
+                    transaction == null
+                            ? arguments
+                            : Stream.concat(Stream.of(transaction), Arrays.stream(arguments))
+                                    .toArray());
         } catch (InvocationTargetException e) {
             if (e.getCause() instanceof Exception cause) {
                 throw cause;

@@ -1,7 +1,10 @@
 package io.millrace.spring;
 
+import io.millrace.client.Consumer;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueWorker;
+import io.millrace.client.QueueWorkerBuilder;
+import io.millrace.client.StartAt;
 import io.millrace.client.Subscription;
 import io.millrace.client.SubscriptionBuilder;
 import java.time.Duration;
@@ -10,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the subscription or queue worker for one {@link MillraceHandler}. */
@@ -18,6 +22,7 @@ final class HandlerStart {
     private final String[] topics;
     private final String group;
     private final String queue;
+    private final String transactionalId;
     private final int concurrency;
     private final Map<String, String> settings;
 
@@ -29,6 +34,7 @@ final class HandlerStart {
         this.group = text(resolve, wanted.group());
         this.queue = text(resolve, wanted.queue());
         this.concurrency = Integer.parseInt(text(resolve, wanted.concurrency()).trim());
+        this.transactionalId = text(resolve, wanted.transactionalId());
         this.settings = new HashMap<>();
         for (String each : wanted.settings()) {
             String line = text(resolve, each);
@@ -47,6 +53,18 @@ final class HandlerStart {
             throw new IllegalArgumentException(
                     name + ": group and settings cannot be used with a queue; queues are configured on the broker");
         }
+        if (!transactionalId.isEmpty()
+                && queue.isEmpty()
+                && (group.isEmpty() || !settings.isEmpty() || concurrency < 1)) {
+            throw new IllegalArgumentException(
+                    name
+                            + ": a transactional handler of topics requires a group and a concurrency of at least 1, and takes no settings");
+        }
+    }
+
+    /** Returns an empty string if the handler uses no transactions. */
+    String transactionalId() {
+        return transactionalId;
     }
 
     private static String text(UnaryOperator<@Nullable String> resolve, String text) {
@@ -55,6 +73,23 @@ final class HandlerStart {
     }
 
     HandlerContainer.Running with(MillraceClient client, HandlerMethod handler, Optional<SubscriptionWatch> watch) {
+        if (handler.isTransactional() == transactionalId.isEmpty()) {
+            throw new IllegalArgumentException(
+                    name + ": transactionalId and a first parameter of type Transaction require each other");
+        }
+        if (handler.isTransactional() && queue.isEmpty()) {
+            return TransactionalReaders.start(
+                    name,
+                    handler,
+                    IntStream.range(0, concurrency)
+                            .mapToObj(thread -> client.transactions(transactionalId + "-" + thread))
+                            .toList(),
+                    () -> {
+                        Consumer consumer = client.newConsumer();
+                        consumer.join(group, StartAt.start(), topics[0], Arrays.copyOfRange(topics, 1, topics.length));
+                        return consumer;
+                    });
+        }
         return queue.isEmpty() ? subscribe(client, handler, watch) : work(client, handler);
     }
 
@@ -66,7 +101,7 @@ final class HandlerStart {
             builder.group(group);
         }
         Subscription subscription =
-                builder.with(settings).handle(record -> handler.call(record, record.key(), record.value()));
+                builder.with(settings).handle(record -> handler.call(null, record, record.key(), record.value()));
         watch.ifPresent(metrics -> metrics.watch(name, subscription));
         return new HandlerContainer.Running() {
             @Override
@@ -82,9 +117,12 @@ final class HandlerStart {
     }
 
     private HandlerContainer.Running work(MillraceClient client, HandlerMethod handler) {
-        QueueWorker worker = client.work(queue)
-                .concurrency(concurrency)
-                .handle(message -> handler.call(message, message.key(), message.value()));
+        QueueWorkerBuilder builder = client.work(queue).concurrency(concurrency);
+        QueueWorker worker = handler.isTransactional()
+                ? builder.handleInTransaction(
+                        transactionalId,
+                        (transaction, message) -> handler.call(transaction, message, message.key(), message.value()))
+                : builder.handle(message -> handler.call(null, message, message.key(), message.value()));
         return new HandlerContainer.Running() {
             @Override
             public boolean await(Duration timeout) throws InterruptedException {

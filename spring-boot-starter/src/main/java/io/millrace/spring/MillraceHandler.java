@@ -42,6 +42,13 @@ public @interface MillraceHandler {
     String concurrency() default "1";
 
     /**
+     * Runs each call in a transaction that also acks the message or commits the group's offset. The method's first parameter
+     * must then be a {@link io.millrace.client.Transaction}. The ID must be unique to this method and this instance of the
+     * application, and the same after a restart, such as {@code "billing-${HOSTNAME}"}.
+     */
+    String transactionalId() default "";
+
+    /**
      * Additional subscription settings, such as {@code "attempts=3"} or {@code "dead.letter.topic=orders-dead"}. Not
      * allowed for queues, which are configured on the broker.
      */

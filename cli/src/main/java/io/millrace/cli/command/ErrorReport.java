@@ -63,6 +63,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                 "List namespaces with 'millrace namespace list', or create one with 'millrace namespace"
                         + " create NAME'.";
             case UNKNOWN_EXCHANGE -> "List exchanges with 'millrace exchange list'.";
+            case UNKNOWN_TRANSACTION -> "List open transactions with 'millrace transaction list'.";
             case UNKNOWN_CONNECTION -> "List connections with 'millrace client list'.";
             case GROUP_HAS_MEMBERS -> "List the members with 'millrace group describe GROUP'.";
             case TOPIC_ALREADY_EXISTS ->
@@ -107,6 +108,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                     UNKNOWN_QUEUE,
                     UNKNOWN_NAMESPACE,
                     UNKNOWN_EXCHANGE,
+                    UNKNOWN_TRANSACTION,
                     UNKNOWN_CONNECTION -> ExitCode.NOT_FOUND;
             case INTERNAL, CORRUPT, CANCELLED, DAMAGED_DIRECTORY -> ExitCode.FAILURE;
             default -> failure.isRetryable() ? ExitCode.UNAVAILABLE : ExitCode.REFUSED;

@@ -5,6 +5,7 @@ import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Words;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
+import io.millrace.cli.transaction.TransactionNotes;
 import io.millrace.client.GroupDescription;
 import io.millrace.client.GroupSummary;
 import io.millrace.client.MillraceClient;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -50,6 +52,12 @@ final class GroupDescribeCommand extends ListingCommand {
                 .count();
         print("lag " + Figures.count(behind, "record")
                 + (unknown == 0 ? "" : ", unknown on " + Figures.count(unknown, "partition")));
+        TransactionNotes.blocking(
+                        client,
+                        () -> group.partitions().stream()
+                                .map(one -> one.topicPartition().topic())
+                                .collect(Collectors.toSet()))
+                .forEach(this::printError);
         return ExitCode.OK;
     }
 

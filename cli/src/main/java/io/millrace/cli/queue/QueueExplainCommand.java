@@ -4,9 +4,11 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
+import io.millrace.cli.transaction.TransactionNotes;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueReason;
 import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -40,6 +42,10 @@ final class QueueExplainCommand extends ListingCommand {
                     one.message());
         }
         print(table);
+        TransactionNotes.blocking(
+                        client,
+                        () -> Set.of(client.queues().describe(name).queue().topic()))
+                .forEach(this::printError);
         return ExitCode.OK;
     }
 }

@@ -10,6 +10,7 @@ import io.millrace.cli.output.RecordFormat;
 import io.millrace.cli.source.ConsumerSource;
 import io.millrace.client.ClaimedPosition;
 import io.millrace.client.Consumer;
+import io.millrace.client.ConsumerConfig;
 import io.millrace.client.FoundOffset;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.PartitionDescription;
@@ -115,6 +116,9 @@ public final class ConsumeCommand extends ClientCommand {
     @Option(names = "--follow", description = "Keep waiting for new records until Ctrl-C is pressed.")
     private boolean follow;
 
+    @Option(names = "--uncommitted", description = "Also print the records of open and aborted transactions.")
+    private boolean uncommitted;
+
     @Option(
             names = {"-q", "--quiet"},
             description = "Do not print the summary. Errors are still printed.")
@@ -158,9 +162,15 @@ public final class ConsumeCommand extends ClientCommand {
             topic = client.queues().describe(queue).queue().topic();
         }
         List<TopicPartition> chosen = chosen(client);
-        try (Consumer consumer = client.newConsumer()) {
+        ConsumerConfig config = client.config().consumer();
+        if (uncommitted) {
+            config = config.toBuilder()
+                    .isolation(ConsumerConfig.Isolation.READ_UNCOMMITTED)
+                    .build();
+        }
+        try (Consumer consumer = client.newConsumer(config)) {
             Map<TopicPartition, Long> positions = begin(client, consumer, chosen);
-            Map<TopicPartition, Long> ends = follow ? Map.of() : consumer.endOffsets(chosen);
+            Map<TopicPartition, Long> ends = follow ? Map.of() : ends(client, chosen);
             refuseOffsetBeyond(ends);
             ConsumeRun run = new ConsumeRun(
                     terminal,
@@ -191,6 +201,14 @@ public final class ConsumeCommand extends ClientCommand {
                 }
             });
         }
+    }
+
+    private Map<TopicPartition, Long> ends(MillraceClient client, List<TopicPartition> chosen) {
+        Map<TopicPartition, Long> ends = new TreeMap<>();
+        client.admin()
+                .offsets(chosen, StartAt.end())
+                .forEach((partition, end) -> ends.put(partition, uncommitted ? end.logEnd() : end.offset()));
+        return ends;
     }
 
     private List<TopicPartition> chosen(MillraceClient client) {

@@ -5,6 +5,7 @@ import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Words;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
+import io.millrace.cli.transaction.TransactionNotes;
 import io.millrace.client.GroupSummary;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.PartitionDescription;
@@ -46,6 +47,7 @@ final class TopicDescribeCommand extends ListingCommand {
             printValue(topic);
         } else {
             show(topic, names(client, topic));
+            TransactionNotes.stableOffsets(client, topic).forEach(this::printError);
         }
         return ExitCode.OK;
     }

@@ -62,6 +62,16 @@ public final class Rpc {
 
     /** Calls as {@link #call(Unary, Object, long)} does, and sends the first attempt to {@code first}. */
     public <Q, R> R call(Unary<Q, R> unary, Q request, @Nullable BrokerAddress first, long timeoutNanos) {
+        return call(unary, request, first, timeoutNanos, broker -> {});
+    }
+
+    /** @param answered receives the broker at which the call succeeded */
+    public <Q, R> R call(
+            Unary<Q, R> unary,
+            Q request,
+            @Nullable BrokerAddress first,
+            long timeoutNanos,
+            Consumer<BrokerAddress> answered) {
         long deadline = nanos.getAsLong() + timeoutNanos;
         BrokerAddress to = first == null ? brokers.current() : first;
         int failures = 0;
@@ -72,6 +82,7 @@ public final class Rpc {
             try {
                 R response = connection.call(unary, request, attemptNanos(unary, failures, deadline));
                 brokers.up(to);
+                answered.accept(to);
                 return response;
             } catch (FaultException e) {
                 Fault fault = e.fault();

@@ -162,6 +162,18 @@ public final class JobLoop {
         thread.shutdown();
     }
 
+    /** Ends the worker with a fault, after it has returned its messages to the queue. Any thread; does not block. */
+    public void fail(Fault why) {
+        run(this::beginDrain);
+        CompletableFuture<Boolean> quiet = new CompletableFuture<>();
+        var unused = drained.completeOnTimeout(false, settings.drainNanos(), TimeUnit.NANOSECONDS)
+                .thenCompose(isDone -> {
+                    run(() -> giveUp(quiet));
+                    return quiet.completeOnTimeout(false, ANSWERS_NANOS, TimeUnit.NANOSECONDS);
+                })
+                .thenRun(() -> run(() -> end(why)));
+    }
+
     private void run(Runnable task) {
         try {
             thread.execute(() -> {

@@ -8,9 +8,7 @@ import static io.millrace.replication.transaction.TransactionModel.SCRATCH;
 import static io.millrace.replication.transaction.TransactionModel.SHARED_GROUP;
 
 import io.millrace.common.Faults;
-import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.FaultException;
 import io.millrace.replication.TestBatches;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
@@ -53,7 +51,7 @@ final class ModelCopier {
     void init() {
         ProducerEpoch own = producer;
         int timeout = model.chance(85) ? 200 : 30;
-        var unused = retried(
+        var unused = model.retried(
                         () -> model.execute(
                                 model.home(id), () -> new InitTransactions(id, own, timeout, model.nextProducerId++)),
                         10)
@@ -68,13 +66,15 @@ final class ModelCopier {
         if (model.isCalm() || (generation < model.generation && zombieRounds-- <= 0)) {
             return;
         }
-        var unused = retried(this::fetchOffset, 50).thenCompose(this::copy).whenComplete((ended, failure) -> {
-            if (failure == null) {
-                next(ended);
-            } else if (model.chance(90)) {
-                init();
-            }
-        });
+        var unused = model.retried(this::fetchOffset, 50)
+                .thenCompose(this::copy)
+                .whenComplete((ended, failure) -> {
+                    if (failure == null) {
+                        next(ended);
+                    } else if (model.chance(90)) {
+                        init();
+                    }
+                });
     }
 
     private CompletableFuture<Long> fetchOffset() {
@@ -102,7 +102,7 @@ final class ModelCopier {
     private CompletableFuture<TransactionChanged> copy(long input) {
         List<PartitionId> outputs =
                 model.isScratchDeleted ? List.of(OUTPUT, NEW_OUTPUT) : List.of(OUTPUT, NEW_OUTPUT, SCRATCH);
-        return retried(() -> add(Mode.BEGIN, bumpsEpoch ? List.of() : outputs), 20)
+        return model.retried(() -> add(Mode.BEGIN, bumpsEpoch ? List.of() : outputs), 20)
                 .thenCompose(begun -> {
                     List<CompletableFuture<?>> writes = new ArrayList<>();
                     outputs.forEach(output -> writes.add(append(output, id + begun.number() + " " + input)));
@@ -129,7 +129,7 @@ final class ModelCopier {
                         "key" + model.random.nextInt(3),
                         value),
                 NewBatch.ANY_END);
-        return retried(
+        return model.retried(
                 () -> add(bumpsEpoch ? Mode.BEGIN : Mode.VERIFY, List.of(output))
                         .thenCompose(tag ->
                                 model.send(() -> model.shard(output).shard.append(batch.in(tag), 0))),
@@ -193,21 +193,6 @@ final class ModelCopier {
                     }
                     return outcome.orThrow("");
                 });
-        return retried(() -> model.send(request), model.chance(50) ? 0 : 10);
-    }
-
-    private <T> CompletableFuture<T> retried(Supplier<CompletableFuture<T>> request, int retries) {
-        return request.get().exceptionallyCompose(failure -> {
-            if (!(Futures.unwrap(failure) instanceof FaultException known)) {
-                model.after(0, () -> {
-                    throw new AssertionError(failure);
-                });
-            } else if (retries > 0 && known.fault().code().isRetryable()) {
-                CompletableFuture<Boolean> paused = new CompletableFuture<>();
-                model.after(4, () -> paused.complete(true));
-                return paused.thenCompose(over -> retried(request, retries - 1));
-            }
-            return CompletableFuture.failedFuture(failure);
-        });
+        return model.retried(() -> model.send(request), model.chance(50) ? 0 : 10);
     }
 }

@@ -1,7 +1,9 @@
 package io.millrace.replication.transaction;
 
 import io.millrace.common.Faults;
+import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.apply.ShardMachine;
 import io.millrace.replication.state.CommandResult;
@@ -76,6 +78,9 @@ final class TransactionModel {
             new PriorityQueue<>(Comparator.comparingInt(Event::tick).thenComparingInt(Event::order));
     private final Map<String, Transaction.State> outcomes = new HashMap<>();
     private final Map<PartitionId, Long> stableOffsets = new HashMap<>();
+    /** Null: the clients use Kafka's protocol. */
+    private @Nullable NativeModel natives;
+
     private long sharedOffset;
     private int tick;
     private int scheduled;
@@ -102,8 +107,19 @@ final class TransactionModel {
 
     /** Returns the violation of a seed; empty if there is none. */
     static String failure(long seed) {
+        return failureOf(() -> run(seed));
+    }
+
+    /** As {@link #run(long)}, with native clients. */
+    static long runNative(long seed) {
+        TransactionModel model = new TransactionModel(seed);
+        model.natives = new NativeModel(model);
+        return model.run();
+    }
+
+    static String failureOf(Runnable run) {
         try {
-            run(seed);
+            run.run();
             return "";
         } catch (AssertionError | IllegalStateException e) {
             return String.valueOf(e.getMessage());
@@ -138,7 +154,9 @@ final class TransactionModel {
     private void disturb() {
         SteppedShard scratch = shard(SCRATCH);
         int action = random.nextInt(1_000);
-        if (tick == 0 || action < 8) {
+        if (natives != null && (tick == 0 || action < 8 || action > 990)) {
+            natives.startProducer();
+        } else if (tick == 0 || action < 8) {
             new ModelCopier(this, String.valueOf((char) ('a' + random.nextInt(3))), chance(50), ++generation).init();
         } else if (action < 20) {
             stalePosition = position(GROUP);
@@ -247,6 +265,9 @@ final class TransactionModel {
         Position position = position(GROUP);
         require(position == null || position.pending().isEmpty(), "HANGING: a pending offset");
         long copied = position == null ? 0 : position.offset();
+        if (natives != null) {
+            return natives.checkAtRest(committed(OUTPUT), committed(NEW_OUTPUT), copied);
+        }
         for (PartitionId id : List.of(OUTPUT, NEW_OUTPUT)) {
             List<Long> inputs = committed(id);
             require(
@@ -256,7 +277,7 @@ final class TransactionModel {
         return copied;
     }
 
-    private static void require(boolean condition, String violation) {
+    static void require(boolean condition, String violation) {
         if (!condition) {
             throw new AssertionError(violation);
         }
@@ -317,5 +338,20 @@ final class TransactionModel {
     @Nullable
     Position position(UUID group) {
         return shard(INPUT).shard.groups().position(INPUT, group);
+    }
+
+    <T> CompletableFuture<T> retried(Supplier<CompletableFuture<T>> request, int retries) {
+        return request.get().exceptionallyCompose(failure -> {
+            if (!(Futures.unwrap(failure) instanceof FaultException known)) {
+                after(0, () -> {
+                    throw new AssertionError(failure);
+                });
+            } else if (retries > 0 && known.fault().code().isRetryable()) {
+                CompletableFuture<Boolean> paused = new CompletableFuture<>();
+                after(4, () -> paused.complete(true));
+                return paused.thenCompose(over -> retried(request, retries - 1));
+            }
+            return CompletableFuture.failedFuture(failure);
+        });
     }
 }

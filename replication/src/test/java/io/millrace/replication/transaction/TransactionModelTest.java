@@ -16,4 +16,15 @@ class TransactionModelTest {
     void theCopiersMakeProgress() {
         assertThat(LongStream.range(0, 5).map(TransactionModel::run).sum()).isGreaterThan(25);
     }
+
+    @Seeds(5)
+    void nativeTransactionsKeepTheirInvariants(long seed) {
+        assertThat(NativeModel.failure(seed)).isEmpty();
+    }
+
+    @Test
+    void theNativeClientsMakeProgress() {
+        assertThat(LongStream.range(0, 5).map(TransactionModel::runNative).sum())
+                .isGreaterThan(15);
+    }
 }

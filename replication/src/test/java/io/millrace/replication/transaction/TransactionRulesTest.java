@@ -28,7 +28,14 @@ class TransactionRulesTest {
                 "compaction drops aborted batches | ISOLATION | clean/Filtered | filter.dropsAborted() | false",
                 "second member check | ONCE | transaction/ModelCopier | .thenRun(checkMember) | .thenRun(() -> {})",
                 "barrier of the member check | ONCE | transaction/ModelCopier | barrier(isOldCoordinator) | barrier(false)",
-                "barrier of the offset fetch | ONCE | transaction/ModelCopier | return barrier(isDeposed) | return barrier(false)"
+                "barrier of the offset fetch | ONCE | transaction/ModelCopier | return barrier(isDeposed) | return barrier(false)",
+                "native: lease check | ACKS | state/queue/PendingAcks | !isLeased(open, ack) | false",
+                "native: one pending ack | ACKS | state/queue/PendingAcks | isPending(open, ack.offset()) | false",
+                "native: a pending ack keeps the lease | ACKS | state/queue/QueueCommands | PendingAcks.isPending(open, record.offset()) | false",
+                "native: number of the markers | ACKS | state/command/ParticipantCommands | known.transaction().number() == command.number() | true",
+                "native: fence of acks | HANGING | state/command/ParticipantCommands | before.accepts(command.transaction().number()) | true",
+                "native: first processed offset | ONCE | state/command/PositionCommands | known.offset() <= move.from() | true",
+                "native: one pending commit | ONCE | state/command/ParticipantCommands | others.add(one); | ;"
             })
     void aSeedFailsWithout(
             String rule, String violation, String type, String text, String replacement, @TempDir Path directory)
@@ -36,12 +43,15 @@ class TransactionRulesTest {
         String file =
                 "src/" + (type.contains("Model") ? "test" : "main") + "/java/io/millrace/replication/" + type + ".java";
         try (Mutant mutant = Mutant.compile(List.of(new Mutant.Edit(file, text, replacement)), directory)) {
+            boolean isNative = rule.startsWith("native");
             long seed = 0;
-            while (!mutant.failure(TransactionModel.class, seed).startsWith(violation)) {
+            while (!mutant.failure(isNative ? NativeModel.class : TransactionModel.class, seed)
+                    .startsWith(violation)) {
                 assertThat(++seed).as("seeds that pass without the rule").isLessThan(MAX_SEEDS);
             }
             System.out.println("Without the rule '" + rule + "', seed " + seed + " fails");
-            assertThat(TransactionModel.failure(seed)).isEmpty();
+            assertThat(isNative ? NativeModel.failure(seed) : TransactionModel.failure(seed))
+                    .isEmpty();
         }
     }
 }

@@ -16,6 +16,7 @@ const SERVICES = {
   fetch: 'millrace.v1.FetchService',
   group: 'millrace.v1.GroupService',
   queue: 'millrace.v1.QueueService',
+  transaction: 'millrace.v1.TransactionService',
 };
 
 /** The namespace that the page's address names. Without one the broker takes that of the user. */

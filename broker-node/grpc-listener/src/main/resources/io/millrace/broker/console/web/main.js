@@ -6,9 +6,10 @@ import { overview } from './overview.js';
 import { topics, topic } from './topics.js';
 import { groups, group } from './groups.js';
 import { queues, queue } from './queues.js';
+import { transactions } from './transactions.js';
 import { brokers } from './brokers.js';
 
-const PAGES = { '': overview, topics, topic, groups, group, queues, queue, brokers };
+const PAGES = { '': overview, topics, topic, groups, group, queues, queue, transactions, brokers };
 const HOME = { topic: 'topics', group: 'groups', queue: 'queues' };
 
 const main = document.getElementById('main');

@@ -1,0 +1,64 @@
+package io.millrace.cli.transaction;
+
+import io.millrace.cli.output.Figures;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.StartAt;
+import io.millrace.client.TopicDescription;
+import io.millrace.client.TopicPartition;
+import io.millrace.client.TransactionAdmin;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/** The notes about open transactions that other commands print after their tables. A failed lookup gives none. */
+public final class TransactionNotes {
+    private static final int MAX_NAMED = 5;
+
+    private TransactionNotes() {}
+
+    /** Names the oldest transactions for which readers of these topics may be waiting. */
+    public static List<String> blocking(MillraceClient client, Supplier<Set<String>> topics) {
+        try {
+            Set<String> read = topics.get();
+            return read.isEmpty()
+                    ? List.of()
+                    : client.transactionAdmin().list(read).transactions().stream()
+                            .sorted(Comparator.comparingLong(TransactionAdmin.Summary::ageMillis)
+                                    .reversed())
+                            .limit(MAX_NAMED)
+                            .map(one -> "transaction " + one.id() + " has been open for " + time(one.ageMillis())
+                                    + " and may block delivery; see 'millrace transaction describe'")
+                            .toList();
+        } catch (MillraceException e) {
+            return List.of(); // an older broker has no transactions
+        }
+    }
+
+    /** Shows the last stable offset of each partition in which it is below the log end. */
+    public static List<String> stableOffsets(MillraceClient client, TopicDescription topic) {
+        List<TopicPartition> filled = topic.partitions().stream()
+                .filter(one -> one.leader() >= 0 && one.logEnd() > one.logStart())
+                .map(one -> new TopicPartition(topic.name(), one.partition()))
+                .toList();
+        try {
+            return new TreeMap<>(client.admin().offsets(filled, StartAt.end()))
+                    .entrySet().stream()
+                            .filter(one ->
+                                    one.getValue().offset() < one.getValue().logEnd())
+                            .map(one -> "partition " + one.getKey().partition()
+                                    + ": an open transaction holds the last stable offset at "
+                                    + Figures.count(one.getValue().offset()))
+                            .toList();
+        } catch (MillraceException e) {
+            return List.of(); // the user may lack the right to read offsets
+        }
+    }
+
+    static String time(long millis) {
+        return millis < 0 ? "-" : Figures.duration(Duration.ofMillis(millis));
+    }
+}

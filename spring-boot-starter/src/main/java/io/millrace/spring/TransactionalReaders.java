@@ -1,0 +1,116 @@
+package io.millrace.spring;
+
+import io.millrace.client.Consumer;
+import io.millrace.client.ConsumerRecord;
+import io.millrace.client.MillraceException;
+import io.millrace.client.Transactions;
+import io.millrace.common.Threads;
+import io.millrace.error.ErrorCode;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a transactional handler of topics. Each thread is a member of the group, and handles the records of one poll in
+ * one transaction, which it repeats until it commits. All threads stop if one is fenced. Thread safe.
+ */
+final class TransactionalReaders implements HandlerContainer.Running {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionalReaders.class);
+    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
+
+    private final String name;
+    private final HandlerMethod handler;
+    private final ExecutorService threads;
+    private final CountDownLatch stopping = new CountDownLatch(1);
+    private volatile @Nullable MillraceException fenced;
+
+    private TransactionalReaders(String name, HandlerMethod handler, int count) {
+        this.name = name;
+        this.handler = handler;
+        this.threads = Executors.newFixedThreadPool(count, Threads.numbered("millrace-" + name));
+    }
+
+    /** @param members joins the group */
+    static TransactionalReaders start(
+            String name, HandlerMethod handler, List<Transactions> producers, Supplier<Consumer> members) {
+        TransactionalReaders readers = new TransactionalReaders(name, handler, producers.size());
+        try {
+            for (Transactions producer : producers) {
+                Consumer consumer = members.get();
+                readers.threads.execute(() -> readers.read(producer, consumer));
+            }
+        } catch (RuntimeException e) {
+            readers.stopping.countDown();
+            throw e;
+        } finally {
+            readers.threads.shutdown();
+        }
+        return readers;
+    }
+
+    private void read(Transactions producer, Consumer consumer) {
+        try (consumer) {
+            Duration pause = Duration.ZERO;
+            while (!stopping.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+                pause = step(producer, consumer) ? Duration.ZERO : RETRY_PAUSE;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            stopping.countDown();
+        }
+    }
+
+    private boolean step(Transactions producer, Consumer consumer) {
+        try {
+            producer.run(consumer, POLL, (transaction, records) -> {
+                for (ConsumerRecord record : records) {
+                    handler.call(transaction, record, record.key(), record.value());
+                }
+            });
+            return true;
+        } catch (Exception e) {
+            if (e instanceof MillraceException known && known.code() == ErrorCode.PRODUCER_FENCED) {
+                LOG.error("Stopping handler {}: {}", name, e.getMessage());
+                fenced = known;
+                stopping.countDown();
+            } else {
+                LOG.warn("A transaction of handler {} failed; will retry", name, e);
+            }
+            return false;
+        }
+    }
+
+    @Override
+    public boolean await(Duration timeout) throws InterruptedException {
+        boolean isOver = threads.awaitTermination(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        MillraceException failure = fenced;
+        if (failure != null) {
+            throw failure;
+        }
+        return isOver;
+    }
+
+    @Override
+    public void close() {
+        stopping.countDown();
+        try {
+            if (!threads.awaitTermination(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                LOG.warn("Interrupting handler {}, which is still running after the drain timeout", name);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+}
