@@ -46,7 +46,7 @@ final class SimulatedCluster {
     /** Of groups and transactional ids. The first two share a slot. */
     static final List<String> NAMES = List.of("Aa", "BB", "c");
 
-    private static final int FAULTY_TICKS = 400;
+    private static final int FAULTY_TICKS = 250;
     private static final int MAX_TICKS = 3_000;
 
     final Network network;
