@@ -17,6 +17,8 @@ import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.group.GroupApis;
 import io.millrace.kafka.api.security.SecurityApis;
+import io.millrace.kafka.api.share.ShareApis;
+import io.millrace.kafka.api.share.ShareSessions;
 import io.millrace.kafka.api.transaction.TransactionApis;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.ClassicGroup;
@@ -115,6 +117,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                         kafka.groups().initialDelay().toNanos()),
                 rebalances);
         groups.start();
+        ShareSessions shares = new ShareSessions(kafkaCore);
         Server inside = new Server(LISTENER, kafka.port().number(), kafka.advertisedHost(), kafka.advertisedPort());
         Server outside = new Server(
                 OUTSIDE_LISTENER,
@@ -128,7 +131,7 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         List<BrokerEntry.Listener> listeners = new ArrayList<>();
         List<OpenPort> ports = new ArrayList<>();
         for (Server one : kafka.outside().isOn() ? List.of(inside, outside) : List.of(inside)) {
-            Apis apis = apis(kafkaCore.of(one.listener()), groups);
+            Apis apis = apis(kafkaCore.of(one.listener()), groups, shares);
             KafkaServer server;
             try {
                 server = start(one.port(), config, core, around, apis, workers, traffic);
@@ -200,10 +203,14 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
         return config.kafka().port().hostOr(config.listen().host());
     }
 
-    private static Apis apis(KafkaCore core, KafkaGroupCoordinator groups) {
+    private static Apis apis(KafkaCore core, KafkaGroupCoordinator groups, ShareSessions shares) {
         return new Apis(
                 core,
-                Stream.of(GroupApis.all(core, groups), SecurityApis.all(core), TransactionApis.all(core))
+                Stream.of(
+                                GroupApis.all(core, groups),
+                                ShareApis.all(core, shares),
+                                SecurityApis.all(core),
+                                TransactionApis.all(core))
                         .flatMap(List::stream)
                         .toList());
     }

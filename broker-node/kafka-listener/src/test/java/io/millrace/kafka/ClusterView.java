@@ -16,6 +16,7 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.call.ClientLink;
 import io.millrace.kafka.api.call.LastTransaction;
 import io.millrace.kafka.api.call.SeenGaps;
 import io.millrace.kafka.api.call.UnstoredBatches;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
@@ -104,6 +106,7 @@ final class ClusterView implements Routes, ClusterHealth {
                 new AppendOrder(),
                 new SeenGaps(),
                 new LastTransaction(),
+                new ClientLink(new CompletableFuture<>(), reason -> {}),
                 ForkJoinPool.commonPool(),
                 new ArrayDeque<>());
         return response.cast(api.handler().answer(request, call).get(30, TimeUnit.SECONDS));

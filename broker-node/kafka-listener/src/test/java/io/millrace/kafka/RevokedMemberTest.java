@@ -13,9 +13,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
@@ -122,6 +125,37 @@ final class RevokedMemberTest {
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> assignmentSizes(admin).equals(List.of(1)));
             group.members.remove(0).close(CloseOptions.timeout(Duration.ZERO));
+        }
+    }
+
+    @Test
+    void aShareConsumerNeedsToReadItsGroupAndItsTopic() throws Exception {
+        secured.user("sam", false);
+        Map<String, Object> sam = secured.client("PLAIN", "sam", SecuredKafka.PASSWORD);
+        try (var group = new ShareClients(secured.client("PLAIN", "ann", SecuredKafka.PASSWORD), 1);
+                Admin limited = Admin.create(sam)) {
+            group.send(1);
+            secured.access()
+                    .addRules(List.of(
+                            SecuredKafka.rule("sam", Access.Operation.DESCRIBE, Access.Kind.TOPIC, group.name)));
+            assertThatThrownBy(() -> ShareClients.poll(group.consumer(sam)))
+                    .isInstanceOf(GroupAuthorizationException.class);
+            secured.access()
+                    .addRules(List.of(SecuredKafka.rule("sam", Access.Operation.READ, Access.Kind.GROUP, group.name)));
+            assertThatThrownBy(() -> ShareClients.poll(group.consumer(sam)))
+                    .isInstanceOf(TopicAuthorizationException.class);
+            assertThatThrownBy(() -> limited.describeConfigs(
+                                    List.of(new ConfigResource(ConfigResource.Type.GROUP, group.name)))
+                            .all()
+                            .get())
+                    .hasCauseInstanceOf(GroupAuthorizationException.class);
+
+            var read = List.of(SecuredKafka.rule("sam", Access.Operation.READ, Access.Kind.TOPIC, group.name));
+            secured.access().addRules(read);
+            var consumer = group.consumer(sam);
+            ShareClients.take(consumer, 1, AcknowledgeType.ACCEPT);
+            secured.access().removeRules(read);
+            assertThatThrownBy(() -> ShareClients.poll(consumer)).isInstanceOf(TopicAuthorizationException.class);
         }
     }
 

@@ -125,6 +125,13 @@ final class RightsTest {
         all.put(75, "{topics: [{name: 'NAME'}]}");
         all.put(68, "{groupId: 'NAME', memberId: 'm', memberEpoch: 1}");
         all.put(69, "{groupIds: ['NAME']}");
+        all.put(76, "{groupId: 'NAME', memberId: 'm', memberEpoch: 1}");
+        all.put(77, "{groupIds: ['NAME']}");
+        all.put(78, "{groupId: 'NAME', memberId: 'm'}");
+        all.put(79, "{groupId: 'NAME', memberId: 'm'}");
+        all.put(90, "{groups: [{groupId: 'NAME'}]}");
+        all.put(91, "{groupId: 'NAME'}");
+        all.put(92, "{groupId: 'NAME'}");
         return all;
     }
 

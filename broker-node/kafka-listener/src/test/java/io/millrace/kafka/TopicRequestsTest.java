@@ -252,7 +252,7 @@ class TopicRequestsTest {
                             .featureMetadata()
                             .get(30, TimeUnit.SECONDS)
                             .finalizedFeatures())
-                    .containsOnlyKeys("metadata.version", "transaction.version", "group.version");
+                    .containsOnlyKeys("metadata.version", "transaction.version", "group.version", "share.version");
         }
         assertThat(((DescribeLogDirsResponseData) ask(ApiKeys.DESCRIBE_LOG_DIRS, 4, "{}")).results())
                 .singleElement()

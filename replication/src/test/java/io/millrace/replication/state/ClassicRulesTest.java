@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
+import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.replication.state.row.GroupRow;
+import io.millrace.replication.state.row.GroupSettingsRow;
 import io.millrace.replication.state.row.MembersRow;
 import io.millrace.replication.state.row.PositionRow;
+import io.millrace.storage.Family;
 import io.millrace.storage.index.MemoryRows;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -114,5 +118,24 @@ class ClassicRulesTest {
         assertThat(Objects.requireNonNull(GroupRow.get(rows, GROUP)).kind()).isEqualTo(Group.Kind.MILLRACE);
         execute(new ShardCommand.DropGroup(GROUP));
         assertThat(MembersRow.get(rows, GROUP)).isNull();
+    }
+
+    @Test
+    void settingsKeepTheirStoredFormAndEndWithTheirGroup() {
+        execute(new ShardCommand.PutGroupSettings(GROUP, Map.of("c", "3", "b", "2")));
+        execute(new ShardCommand.PutGroupSettings(GROUP, Map.of("a", "1", "b", "")));
+        assertThat(GroupSettingsRow.key(new UUID(1, 2))).asHexString().isEqualTo("4F00000000000000010000000000000002");
+        assertThat(rows.get(Family.COORDINATOR, GroupSettingsRow.key(GROUP)))
+                .asHexString()
+                .isEqualTo("01000161000131000163000133");
+        var command = new ShardCommand.PutGroupSettings(new UUID(1, 2), Map.of("a", "1"));
+        assertThat(CommandTypes.encode(command).toByteArray())
+                .asHexString()
+                .isEqualTo("9A011A0A100000000000000001000000000000000212060A0161120131");
+        assertThat(CommandTypes.decode(CommandTypes.encode(command))).isEqualTo(command);
+
+        execute(new ShardCommand.DropGroup(GROUP));
+        assertRefused(execute(new ShardCommand.PutGroupSettings(GROUP, Map.of("a", "1"))), ErrorCode.UNKNOWN_GROUP);
+        assertThat(GroupSettingsRow.get(rows, GROUP)).isEmpty();
     }
 }

@@ -4,10 +4,11 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -58,16 +59,18 @@ public record GroupSettings(Partitions partitions, ShardCommands commands, Share
     private Map<String, String> call(QualifiedName name, Map<String, String> changes, long deadlineNanos) {
         Formats.require(Formats.THIRD, partitions.image(), "A group config");
         Groups.checkNativeName(name, partitions.image());
-        LeaderClient leaders = commands.leaders();
+        Router router = commands.router();
         GroupSettingsRequest request = GroupSettingsRequest.newBuilder()
                 .setName(name.key())
                 .putAllChanges(changes)
                 .build();
-        return leaders.call(
-                        partitions.home(name),
-                        leaders.failover(deadlineNanos).withShortAttempts(),
-                        PeerServiceGrpc.getGroupSettingsMethod(),
-                        request)
+        return router.run(
+                        deadlineNanos,
+                        image -> router.call(
+                                new Route(partitions.home(name), image),
+                                PeerServiceGrpc.getGroupSettingsMethod(),
+                                request,
+                                deadlineNanos))
                 .getSettingsMap();
     }
 

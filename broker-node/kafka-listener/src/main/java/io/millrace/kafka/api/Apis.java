@@ -37,8 +37,9 @@ import org.jspecify.annotations.Nullable;
  * A cluster whose upgrade is not finalised does not announce them.
  */
 public final class Apis {
-    /** The APIs of transactions, and of the consumer group protocol. */
-    private static final Set<Integer> NEED_THIRD_FORMATS = Set.of(24, 25, 26, 28, 61, 65, 66, 68, 69);
+    /** The APIs of transactions, of the consumer group protocol, and of share groups. */
+    private static final Set<Integer> NEED_THIRD_FORMATS =
+            Set.of(24, 25, 26, 28, 61, 65, 66, 68, 69, 76, 77, 78, 79, 90, 91, 92);
 
     private final KafkaCore core;
     private final Map<Short, Api> byKey;

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
@@ -28,7 +29,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
 
 /**
- * Returns the settings of topics and of this broker under Kafka's names. A resource that the request repeats is
+ * Returns the settings of topics, groups and this broker under Kafka's names. A resource that the request repeats is
  * described once, with all keys that were requested for it.
  */
 record DescribeConfigs(KafkaCore core) implements Api.Handler<DescribeConfigsRequestData> {
@@ -40,7 +41,8 @@ record DescribeConfigs(KafkaCore core) implements Api.Handler<DescribeConfigsReq
 
     @Override
     public CompletableFuture<DescribeConfigsResponseData> answer(DescribeConfigsRequestData request, Call call) {
-        return core.build((long) SETTINGS * request.resources().size(), () -> {
+        GroupConfigs groups = new GroupConfigs(core, call, core.deadline(0));
+        Supplier<DescribeConfigsResponseData> response = () -> {
             Map<String, List<DescribeConfigsResource>> distinct = request.resources().stream()
                     .collect(Collectors.groupingBy(
                             one -> one.resourceType() + " " + one.resourceName(),
@@ -49,13 +51,17 @@ record DescribeConfigs(KafkaCore core) implements Api.Handler<DescribeConfigsReq
             Described described = new Described(request.includeSynonyms());
             return new DescribeConfigsResponseData()
                     .setResults(distinct.values().stream()
-                            .map(same -> describe(call, same, described))
+                            .map(same -> describe(call, same, described, groups))
                             .toList());
-        });
+        };
+        return request.resources().stream().anyMatch(one -> one.resourceType() == GroupConfigs.TYPE)
+                ? core.call(request.resources().size(), response)
+                : core.build((long) SETTINGS * request.resources().size(), response);
     }
 
     /** @param same the items of the request for one resource */
-    private DescribeConfigsResult describe(Call call, List<DescribeConfigsResource> same, Described described) {
+    private DescribeConfigsResult describe(
+            Call call, List<DescribeConfigsResource> same, Described described, GroupConfigs groups) {
         String name = same.get(0).resourceName();
         byte type = same.get(0).resourceType();
         DescribeConfigsResult result =
@@ -64,10 +70,11 @@ record DescribeConfigs(KafkaCore core) implements Api.Handler<DescribeConfigsReq
         try {
             List<DescribeConfigsResourceResult> all = switch (type) {
                 case TOPIC -> described.topic(topic(call, name), core.settings());
+                case GroupConfigs.TYPE -> described.settings(groups.describe(name), false);
                 case BROKER -> described.settings(broker(call, name), true);
                 default ->
                     throw new RefusalException(
-                            KafkaError.INVALID_REQUEST, "Only topic and broker configs can be described.");
+                            KafkaError.INVALID_REQUEST, "Only topic, group and broker configs can be described.");
             };
             return result.setConfigs(requested(all, same));
         } catch (FaultException e) {

@@ -13,13 +13,13 @@ import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData.ConfigResource;
 
-/** Lists what has settings. Millrace has no settings of groups, and none of clients' metrics. */
+/** Lists the topics and brokers. Groups with settings appear in ListGroups, and clients' metrics have none. */
 record ListConfigResources(KafkaCore core) implements Api.Handler<ListConfigResourcesRequestData> {
     private static final byte BROKER_LOGGER = 8;
     private static final byte CLIENT_METRICS = 16;
-    private static final byte GROUP = 32;
+
     private static final List<Byte> ALL =
-            List.of(DescribeConfigs.TOPIC, DescribeConfigs.BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP);
+            List.of(DescribeConfigs.TOPIC, DescribeConfigs.BROKER, BROKER_LOGGER, CLIENT_METRICS, GroupConfigs.TYPE);
 
     @Override
     public CompletableFuture<ListConfigResourcesResponseData> answer(

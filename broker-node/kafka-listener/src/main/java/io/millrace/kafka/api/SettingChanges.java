@@ -11,12 +11,14 @@ import io.millrace.kafka.api.message.RefusalException;
 import io.millrace.kafka.api.message.TopicBatch;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.settings.Shown;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** Changes the settings of topics, for both APIs that do so. */
+/** Changes the settings of topics and groups, for both APIs that do so. */
 record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
         implements TopicBatch<SettingChanges.Wanted, Topics.SettingsChange, SettingChanges.Result> {
     /** A resource of a request. */
@@ -33,7 +35,34 @@ record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
 
     /** Changes the settings of resources, and blocks until it is done. */
     List<Result> change(List<Wanted> resources) {
-        return run(new Distinct<>(resources, wanted -> wanted.type() + " " + wanted.name()));
+        Distinct<Wanted> all = distinct(resources);
+        Iterator<Result> others = run(distinct(resources.stream()
+                        .filter(one -> one.type() != GroupConfigs.TYPE)
+                        .toList()))
+                .iterator();
+        GroupConfigs groups = new GroupConfigs(core, call, core.deadline(0));
+        List<Result> results = new ArrayList<>();
+        for (Wanted one : all.items()) {
+            results.add(
+                    one.type() == GroupConfigs.TYPE ? changeGroup(groups, one, all.isRepeated(one)) : others.next());
+        }
+        return results;
+    }
+
+    private static Distinct<Wanted> distinct(List<Wanted> resources) {
+        return new Distinct<>(resources, wanted -> wanted.type() + " " + wanted.name());
+    }
+
+    private Result changeGroup(GroupConfigs groups, Wanted wanted, boolean isRepeated) {
+        if (isRepeated) {
+            return failed(wanted, RefusalException.repeated());
+        }
+        try {
+            groups.alter(wanted, validateOnly);
+            return new Result(wanted.type(), wanted.name(), KafkaError.NONE, null);
+        } catch (RefusalException e) {
+            return failed(wanted, e);
+        }
     }
 
     /** @param values by Kafka's names; null: the default */
@@ -51,7 +80,7 @@ record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
         if (wanted.type() != DescribeConfigs.TOPIC) {
             throw new RefusalException(
                     KafkaError.INVALID_REQUEST,
-                    "Only topic configs can be altered. To change a broker setting, edit the broker's"
+                    "Only topic and group configs can be altered. To change a broker setting, edit the broker's"
                             + " configuration file.");
         }
         Topic topic = core.core().partitions().topic(call.caller(), wanted.name());

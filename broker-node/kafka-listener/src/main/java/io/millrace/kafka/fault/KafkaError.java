@@ -72,7 +72,11 @@ public final class KafkaError {
     public static final short UNSUPPORTED_ASSIGNOR = 112;
     public static final short STALE_MEMBER_EPOCH = 113;
     public static final short TRANSACTION_ABORTABLE = 120;
+    public static final short INVALID_RECORD_STATE = 121;
+    public static final short SHARE_SESSION_NOT_FOUND = 122;
+    public static final short INVALID_SHARE_SESSION_EPOCH = 123;
     public static final short INVALID_REGULAR_EXPRESSION = 128;
+    public static final short SHARE_SESSION_LIMIT_REACHED = 133;
 
     private KafkaError() {}
 }

@@ -8,9 +8,11 @@ import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.ClassicLink;
+import io.millrace.broker.group.ShareGroups;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -35,6 +37,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -47,6 +50,11 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
     /** The heap for an assignment in a request, without its bytes. */
     private static final long ASSIGNMENT_BYTES = 128;
+
+    /** The metadata has the name of a share group once for each of its topics. */
+    private static final int MAX_SHARE_NAME_LENGTH = 249;
+
+    private static final long READ_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ClassicGroups groups;
     private final CoordinatorThread thread;
@@ -245,6 +253,46 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
                     true,
                     created -> present(created).heartbeat(beat, login, admit));
         });
+    }
+
+    /** Processes a heartbeat of a share consumer. A join must follow {@link #openShare}. */
+    public CompletableFuture<Action.Reconciled> shareHeartbeat(
+            ConnectionLogin login, String name, ConsumerHeartbeat beat) {
+        return asMember(
+                login.caller(),
+                name,
+                group -> group == null
+                        ? RunningGroup.refused(KafkaError.UNKNOWN_MEMBER_ID)
+                        : group.shareHeartbeat(beat, login, bytes -> admit(login, group, bytes)));
+    }
+
+    /** Creates a share group, unless it exists. Faults: UNKNOWN_GROUP if members or positions of another kind exist. */
+    public CompletableFuture<Void> openShare(Caller caller, String name) {
+        QualifiedName qualified = caller.qualify(name);
+        return asMember(caller, name, group -> {
+            if (group != null && group.state().isShare()) {
+                return group.becomeShare();
+            }
+            return CompletableFuture.runAsync(() -> checkNewShare(qualified), blocking)
+                    .thenCompose(checked -> with(
+                            caller,
+                            Operation.READ,
+                            name,
+                            true,
+                            created -> present(created).becomeShare()));
+        });
+    }
+
+    private void checkNewShare(QualifiedName name) {
+        if (name.name().length() > MAX_SHARE_NAME_LENGTH) {
+            throw Faults.failed(
+                    ErrorCode.INVALID_GROUP_NAME,
+                    GroupName.resource(name),
+                    "The name of a share group must have at most " + MAX_SHARE_NAME_LENGTH + " characters.");
+        }
+        if (groups.hasPositions(name, thread.deadline(READ_NANOS))) {
+            throw ShareGroups.otherKind(name);
+        }
     }
 
     /** Returns why a member may not read the positions of its group; 0: it may. Classic groups do not check this. */

@@ -2,6 +2,7 @@ package io.millrace.kafka.group;
 
 import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.millrace.broker.group.ShareGroups;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.internal.v1.AssignedTopic;
 import io.millrace.internal.v1.ConsumerMemberState;
@@ -48,7 +49,8 @@ final class MembersCodec {
     }
 
     private static GroupMembers consumerGroup(ConsumerSnapshot snapshot) {
-        GroupMembers.Builder out = GroupMembers.newBuilder().setProtocolType(ConsumerProtocol.TYPE);
+        GroupMembers.Builder out = GroupMembers.newBuilder()
+                .setProtocolType(snapshot.isShare() ? ShareGroups.PROTOCOL : ConsumerProtocol.TYPE);
         out.getConsumerBuilder().setGroupEpoch(snapshot.groupEpoch()).setTargetEpoch(snapshot.targetEpoch());
         for (ConsumerMember one : snapshot.members()) {
             Holding holding = one.holding();
@@ -111,7 +113,8 @@ final class MembersCodec {
                     stored.generation(),
                     in.getConsumer().getGroupEpoch(),
                     in.getConsumer().getTargetEpoch(),
-                    in.getMembersList().stream().map(MembersCodec::consumer).toList());
+                    in.getMembersList().stream().map(MembersCodec::consumer).toList(),
+                    ShareGroups.isShare(in));
         }
         return new Snapshot(
                 stored.generation(),

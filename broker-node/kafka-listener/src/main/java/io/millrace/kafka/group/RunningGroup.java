@@ -6,6 +6,8 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.ClassicLink;
 import io.millrace.broker.group.GroupMemory;
+import io.millrace.broker.group.GroupSetting;
+import io.millrace.broker.group.ShareGroups;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.common.Faults;
@@ -148,9 +150,31 @@ final class RunningGroup {
         perform(state.reset((int) Math.min(Integer.MAX_VALUE - 1, epoch), thread.nanos()));
     }
 
+    /** Makes a group without members and positions a share group. The future completes when that is stored. */
+    CompletableFuture<Void> becomeShare() {
+        if (!state.isShare()) {
+            if (!state.isIdle() || !commits.isEmpty()) {
+                throw ShareGroups.otherKind(opened.name());
+            }
+            if (!writes.isEmpty()) {
+                throw moved(opened.name());
+            }
+            state = new ConsumerGroup(
+                    new ConsumerSnapshot(state.generation(), 0, 0, List.of(), true),
+                    limits.maxMembers(),
+                    thread.nanos());
+            reset(0);
+        }
+        return writes.last().thenAccept(error -> {
+            if (error != KafkaError.NONE || writes.isOutdated()) {
+                throw moved(opened.name());
+            }
+        });
+    }
+
     /** Makes an empty consumer group a classic one, if that accepts the join. */
     void prepare(Join join) {
-        if (state instanceof ConsumerGroup consumers && consumers.isIdle()) {
+        if (state instanceof ConsumerGroup consumers && consumers.isIdle() && !consumers.isShare()) {
             ClassicGroup classic = new ClassicGroup(consumers.asClassic(), limits, thread.nanos());
             if (classic.joinError(join) == KafkaError.NONE) {
                 state = classic;
@@ -164,6 +188,12 @@ final class RunningGroup {
      * @param admit receives the growth of the group in bytes, and throws if it is too large
      */
     CompletableFuture<Action.Reconciled> heartbeat(ConsumerHeartbeat beat, ConnectionLogin login, LongConsumer admit) {
+        if (state.isShare()) {
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_GROUP,
+                    GroupName.resource(opened.name()),
+                    "The group is a share group. Delete it, or use another group name.");
+        }
         if (state instanceof ConsumerGroup group) {
             return heartbeat(group, beat, login, admit);
         }
@@ -185,6 +215,13 @@ final class RunningGroup {
 
     private CompletableFuture<Action.Reconciled> heartbeat(
             ConsumerGroup group, ConsumerHeartbeat beat, ConnectionLogin login, LongConsumer admit) {
+        Map<String, String> settings = opened.home().groups().settings(opened.id());
+        GroupSetting session =
+                group.isShare() ? GroupSetting.SHARE_SESSION_TIMEOUT_MS : GroupSetting.CONSUMER_SESSION_TIMEOUT_MS;
+        GroupSetting interval = group.isShare()
+                ? GroupSetting.SHARE_HEARTBEAT_INTERVAL_MS
+                : GroupSetting.CONSUMER_HEARTBEAT_INTERVAL_MS;
+        group.configure(session.numberIn(settings), interval.numberIn(settings));
         boolean isAccepted = group.error(beat) == KafkaError.NONE;
         if (isAccepted) {
             admit.accept(group.heapBytes() - state.heapBytes() + group.growth(beat));
@@ -199,6 +236,14 @@ final class RunningGroup {
             }
             return actions;
         });
+    }
+
+    /** Processes a heartbeat of a share consumer. */
+    CompletableFuture<Action.Reconciled> shareHeartbeat(
+            ConsumerHeartbeat beat, ConnectionLogin login, LongConsumer admit) {
+        return state instanceof ConsumerGroup group && group.isShare()
+                ? heartbeat(group, beat, login, admit)
+                : refused(KafkaError.UNKNOWN_MEMBER_ID);
     }
 
     static CompletableFuture<Action.Reconciled> refused(short error) {

@@ -66,7 +66,8 @@ final class RunningGroups implements Coordinator {
         this.groups = groups;
         this.thread = thread;
         this.blocking = blocking;
-        this.assignors = new TargetUpdater.Services(groups.partitions(), groups.memory(), assignors);
+        this.assignors =
+                new TargetUpdater.Services(groups.partitions(), groups.memory(), groups.shares(), assignors, blocking);
         this.limits = limits;
         this.rebalances = rebalances;
         this.nextCheck = thread.timer(this::check);

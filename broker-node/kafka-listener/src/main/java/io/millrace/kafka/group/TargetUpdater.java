@@ -3,18 +3,25 @@ package io.millrace.kafka.group;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.group.GroupMemory;
+import io.millrace.broker.group.ShareGroups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.group.state.ConsumerGroup;
 import io.millrace.kafka.group.state.ConsumerMember;
 import io.millrace.kafka.group.state.ConsumerSnapshot;
 import io.millrace.kafka.group.state.Snapshot;
 import io.millrace.kafka.group.state.Target;
+import io.millrace.kafka.group.state.TopicLookup;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +42,7 @@ final class TargetUpdater {
     /** The pause after a computation, as a multiple of its duration, so that an expensive group leaves time for others. */
     private static final int PAUSE_FACTOR = 4;
 
+    private static final long QUEUES_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long OUTDATED = -1;
 
     private final RunningGroup owner;
@@ -49,9 +57,10 @@ final class TargetUpdater {
     private boolean isBusy;
 
     /** What the updaters of all groups share. */
-    record Services(Partitions partitions, GroupMemory memory, Executor pool) {}
+    record Services(Partitions partitions, GroupMemory memory, ShareGroups shares, Executor pool, Executor blocking) {}
 
-    private record Result(@Nullable Target target, long elapsedNanos) {}
+    /** @param missing why topics of a share group are not assigned yet */
+    private record Result(@Nullable Target target, List<Fault> missing, long elapsedNanos) {}
 
     TargetUpdater(RunningGroup owner, Services services, CoordinatorThread thread) {
         this.owner = owner;
@@ -89,25 +98,49 @@ final class TargetUpdater {
         callers.keySet().removeIf(id -> group.member(id) == null);
         ConsumerSnapshot snapshot = group.snapshot();
         Map<String, Caller> known = new HashMap<>(callers);
-        thread.offload(services.pool(), () -> compute(snapshot, known), (result, failure) -> {
-            if (failure != null) {
-                retry(Waiting.faultOf(failure, "").message());
-            } else {
-                install(group, result);
-            }
-        });
+        thread.offload(
+                group.isShare() ? services.blocking() : services.pool(),
+                () -> compute(snapshot, known),
+                (result, failure) -> {
+                    if (failure != null) {
+                        retry(Waiting.faultOf(failure, "").message());
+                    } else {
+                        install(group, result);
+                    }
+                });
     }
 
     private Result compute(ConsumerSnapshot snapshot, Map<String, Caller> known) {
-        long start = thread.machineNanos();
         NamespaceTopics topics = topics();
-        Target target = Target.compute(snapshot, topics, member -> {
+        List<Fault> missing = new ArrayList<>();
+        TopicLookup assignable = snapshot.isShare() ? withQueues(snapshot, topics, missing) : topics;
+        long start = thread.machineNanos();
+        Target target = Target.compute(snapshot, assignable, member -> {
             Caller caller = known.get(member.id());
             return caller == null
                     ? member.target().matched()
                     : topics.matching(member.subscription().pattern(), caller);
         });
-        return new Result(target, thread.machineNanos() - start);
+        return new Result(target, missing, thread.machineNanos() - start);
+    }
+
+    /** Creates the queues of a share group, and returns the topics that have one. */
+    private TopicLookup withQueues(ConsumerSnapshot group, TopicLookup topics, List<Fault> missing) {
+        long deadline = thread.deadline(QUEUES_NANOS);
+        Set<String> ready = new HashSet<>();
+        group.members().stream()
+                .flatMap(member -> member.subscription().topics().stream())
+                .distinct()
+                .filter(topic -> !topics.partitions(topic).isEmpty())
+                .forEach(topic -> {
+                    try {
+                        services.shares().prepare(owner.opened.name(), topic, deadline);
+                        ready.add(topic);
+                    } catch (FaultException e) {
+                        missing.add(e.fault());
+                    }
+                });
+        return topic -> ready.contains(topic) ? topics.partitions(topic) : List.of();
     }
 
     private void install(ConsumerGroup group, Result result) {
@@ -123,7 +156,11 @@ final class TargetUpdater {
             retry(e.fault().message());
             return;
         }
-        pause(Math.max(MIN_PAUSE_NANOS, Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * result.elapsedNanos())));
+        if (result.missing().isEmpty()) {
+            pause(Math.max(MIN_PAUSE_NANOS, Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * result.elapsedNanos())));
+        } else {
+            retry(result.missing().get(0).message());
+        }
         if (!owner.isClosed() && owner.state() == group) {
             owner.perform(group.assign(target, thread.nanos()));
         }

@@ -85,7 +85,7 @@ public record TransactionalCommit(
     }
 
     private short memberError(RunningGroup group, CoordinatorThread thread) {
-        if (!hasMember()) {
+        if (!hasMember() && !group.state().isShare()) {
             return KafkaError.NONE;
         }
         List<PartitionId> partitions = byShard.values().stream()

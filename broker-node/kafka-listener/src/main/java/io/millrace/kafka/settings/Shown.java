@@ -18,7 +18,8 @@ public record Shown(String name, String value, SettingType type, Source source, 
         CLUSTER(3),
         /** The configuration with which a broker was started. */
         BROKER(4),
-        DEFAULT(5);
+        DEFAULT(5),
+        GROUP(8);
 
         private final int code;
 
@@ -34,8 +35,8 @@ public record Shown(String name, String value, SettingType type, Source source, 
     /** A value that is, or would be, in force, under the name that the setting has at its source. */
     public record Synonym(String name, String value, Source source) {}
 
-    /** Whether the value is set on the topic. */
+    /** Whether the value is set on the topic or the group. */
     public boolean isSet() {
-        return source == Source.TOPIC;
+        return source == Source.TOPIC || source == Source.GROUP;
     }
 }

@@ -10,6 +10,7 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.ApiVersions;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.call.ClientLink;
 import io.millrace.kafka.api.call.DisconnectException;
 import io.millrace.kafka.api.call.LastTransaction;
 import io.millrace.kafka.api.call.SeenGaps;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -65,6 +67,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final FrameReceiver frames;
     private final UnstoredBatches unstored;
     private final Exchange.Context context;
+    private final ClientLink link = new ClientLink(new CompletableFuture<>(), this::disconnect);
     private final Deque<Exchange> running = new ArrayDeque<>();
     private @Nullable Future<?> idleCheck;
     private long activeNanos;
@@ -105,7 +108,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 this::onLoop,
                 services.workers(),
                 (version, client, held) -> new Call(
-                        version, client, login, unstored, appends, gaps, transaction, channel.eventLoop(), held),
+                        version, client, login, unstored, appends, gaps, transaction, link, channel.eventLoop(), held),
                 this::disconnect);
     }
 
@@ -409,6 +412,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
         frames.close();
         unstored.close();
+        link.closed().complete(null);
         running.forEach(Exchange::abandon);
         running.clear();
     }

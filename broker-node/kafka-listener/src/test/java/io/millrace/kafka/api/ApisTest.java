@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.kafka.api.group.GroupApis;
 import io.millrace.kafka.api.message.Features;
 import io.millrace.kafka.api.security.SecurityApis;
+import io.millrace.kafka.api.share.ShareApis;
 import io.millrace.kafka.api.transaction.TransactionApis;
 import java.util.List;
 import java.util.Set;
@@ -40,7 +41,11 @@ class ApisTest {
     void whatNeedsNewFormatsIsAnnouncedOnceTheUpgradeIsFinalised() {
         Apis apis = new Apis(
                 null,
-                Stream.of(GroupApis.all(null, null), SecurityApis.all(null), TransactionApis.all(null))
+                Stream.of(
+                                GroupApis.all(null, null),
+                                ShareApis.all(null, null),
+                                SecurityApis.all(null),
+                                TransactionApis.all(null))
                         .flatMap(List::stream)
                         .toList());
         Set<Short> later = new TreeSet<>(apis.served(Formats.SECOND).keySet());
@@ -48,7 +53,12 @@ class ApisTest {
         assertThat(later)
                 .extracting(key -> ApiKeys.forId(key).name)
                 .contains("AlterConfigs", "IncrementalAlterConfigs", "CreatePartitions", "JoinGroup", "OffsetCommit");
-        List<Short> third = List.of(ApiKeys.CONSUMER_GROUP_HEARTBEAT.id, ApiKeys.CONSUMER_GROUP_DESCRIBE.id);
+        List<Short> third = List.of(
+                ApiKeys.CONSUMER_GROUP_HEARTBEAT.id,
+                ApiKeys.CONSUMER_GROUP_DESCRIBE.id,
+                ApiKeys.SHARE_GROUP_HEARTBEAT.id,
+                ApiKeys.SHARE_FETCH.id,
+                ApiKeys.ALTER_SHARE_GROUP_OFFSETS.id);
         assertThat(later).doesNotContainAnyElementsOf(third);
         assertThat(later)
                 .doesNotContain(ApiKeys.TXN_OFFSET_COMMIT.id)

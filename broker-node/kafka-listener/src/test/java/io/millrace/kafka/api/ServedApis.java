@@ -3,6 +3,7 @@ package io.millrace.kafka.api;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.kafka.api.group.GroupApis;
 import io.millrace.kafka.api.security.SecurityApis;
+import io.millrace.kafka.api.share.ShareApis;
 import io.millrace.kafka.api.transaction.TransactionApis;
 import java.util.Comparator;
 import java.util.List;
@@ -14,7 +15,11 @@ public final class ServedApis {
 
     @SuppressWarnings("NullAway")
     public static List<Api> all() {
-        List<Api> more = Stream.of(GroupApis.all(null, null), SecurityApis.all(null), TransactionApis.all(null))
+        List<Api> more = Stream.of(
+                        GroupApis.all(null, null),
+                        ShareApis.all(null, null),
+                        SecurityApis.all(null),
+                        TransactionApis.all(null))
                 .flatMap(List::stream)
                 .toList();
         return new Apis(null, more)

@@ -41,6 +41,14 @@ class MembersCodecTest {
         assertThat(MembersCodec.decode(new MembersRow.Stored(9, 1, bytes))).isEqualTo(group);
     }
 
+    @Test
+    void aShareGroupDiffersOnlyInItsProtocolType() {
+        ConsumerSnapshot group = new ConsumerSnapshot(9, 8, 7, List.of(), true);
+        byte[] bytes = HexFormat.of().parseHex("0a0573686172652a0408081007");
+        assertThat(MembersCodec.encode(group)).isEqualTo(bytes);
+        assertThat(MembersCodec.decode(new MembersRow.Stored(9, 0, bytes))).isEqualTo(group);
+    }
+
     private static NamedPartition partition(int number) {
         return new NamedPartition("t", new PartitionId(new UUID(1, 2), number));
     }

@@ -73,6 +73,14 @@ class QueueFormatsTest {
     }
 
     @Test
+    void aResetToOffsetZeroIsStored() {
+        QueueCommand.Builder command = QueueCommand.newBuilder();
+        QueueChangeCodec.encode(new QueueChange.Reset(0), command);
+        assertThat(hex(command.build().toByteArray())).isEqualTo("f00100");
+        assertThat(QueueChangeCodec.decode(command.build())).isEqualTo(new QueueChange.Reset(0));
+    }
+
+    @Test
     void refusesRowsThatAreBroken() {
         assertThatThrownBy(() -> SettledBits.decode(new byte[0])).isInstanceOf(StorageException.class);
         assertThatThrownBy(() -> SettledBits.decode(new byte[] {3, 1})).isInstanceOf(StorageException.class);

@@ -2,6 +2,9 @@ package io.millrace.broker.queue.worker;
 
 import io.millrace.record.LogRecord;
 import io.millrace.record.RecordHeader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToLongFunction;
 
 /**
  * A message that is being delivered to a worker.
@@ -18,6 +21,22 @@ public record Delivery(
     /** Creates a delivery that holds no memory. */
     public Delivery(int partition, LogRecord record, int attempt, int failures, String lastReason) {
         this(partition, record, attempt, failures, lastReason, Reservation.NONE);
+    }
+
+    /** Splits deliveries into runs that have consecutive offsets and the same value of a property. */
+    public static List<List<Delivery>> runs(List<Delivery> all, ToLongFunction<Delivery> property) {
+        List<List<Delivery>> runs = new ArrayList<>();
+        int from = 0;
+        for (int to = 1; to <= all.size(); to++) {
+            Delivery last = all.get(to - 1);
+            if (to == all.size()
+                    || all.get(to).record().offset() != last.record().offset() + 1
+                    || property.applyAsLong(all.get(to)) != property.applyAsLong(last)) {
+                runs.add(all.subList(from, to));
+                from = to;
+            }
+        }
+        return runs;
     }
 
     /** Returns the approximate size of a record in memory. */

@@ -26,6 +26,7 @@ public record Call(
         AppendOrder appendOrder,
         SeenGaps gaps,
         LastTransaction transaction,
+        ClientLink link,
         Executor loop,
         Queue<Grant> held) {
     public Caller caller() {

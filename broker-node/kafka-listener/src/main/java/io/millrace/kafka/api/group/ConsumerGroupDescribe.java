@@ -55,11 +55,15 @@ record ConsumerGroupDescribe(KafkaCore core, KafkaGroupCoordinator groups)
         } catch (FaultException e) {
             return result.setErrorCode(GroupFaults.code(e));
         }
-        if (view == null || !(view.snapshot() instanceof ConsumerSnapshot group)) {
+        if (view == null || !(view.snapshot() instanceof ConsumerSnapshot group) || group.isShare()) {
             // Clients report this message if DescribeGroups does not find the group either.
             return result.setErrorCode(KafkaError.GROUP_ID_NOT_FOUND)
                     .setErrorMessage("Group " + GroupFaults.printable(name)
-                            + (view == null ? " not found." : " uses the classic protocol."));
+                            + (view == null
+                                    ? " not found."
+                                    : view.snapshot().isShare()
+                                            ? " is a share group."
+                                            : " uses the classic protocol."));
         }
         if (!mayDescribeTopics(call, group)) {
             return result.setErrorCode(KafkaError.TOPIC_AUTHORIZATION_FAILED)
@@ -77,7 +81,7 @@ record ConsumerGroupDescribe(KafkaCore core, KafkaGroupCoordinator groups)
                         .toList());
     }
 
-    private static boolean mayDescribeTopics(Call call, ConsumerSnapshot group) {
+    static boolean mayDescribeTopics(Call call, ConsumerSnapshot group) {
         return group.members().stream()
                 .flatMap(one ->
                         Stream.concat(one.holding().assigned().keySet().stream(), one.target().partitions().stream()))

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 record ConsumerGroupHeartbeat(KafkaCore core, KafkaGroupCoordinator groups)
         implements Api.Handler<ConsumerGroupHeartbeatRequestData> {
     private static final int FIRST_WITH_OWN_MEMBER_ID = 1;
-    private static final int PARTITION_BYTES = 24;
+    static final int PARTITION_BYTES = 24;
 
     @Override
     public CompletableFuture<ConsumerGroupHeartbeatResponseData> answer(
@@ -169,7 +169,7 @@ record ConsumerGroupHeartbeat(KafkaCore core, KafkaGroupCoordinator groups)
     }
 
     /** Explains the errors that clients pass to the application. */
-    private static @Nullable String message(short error) {
+    static @Nullable String message(short error) {
         return switch (error) {
             case KafkaError.GROUP_ID_NOT_FOUND ->
                 "The group cannot change to the consumer protocol, because its classic members depend on their own"

@@ -73,7 +73,7 @@ record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements A
     /** During a rebalance the protocol, the subscriptions and the assignments are about to change, and are omitted. */
     private static DescribedGroup classic(Call call, String name, KafkaGroupCoordinator.View view) {
         if (!(view.snapshot() instanceof Snapshot snapshot)) {
-            return notFound(call, name, "uses the consumer protocol");
+            return notFound(call, name, view.snapshot().isShare() ? "is a share group" : "uses the consumer protocol");
         }
         boolean isStable = view.state() == KafkaGroup.State.STABLE;
         List<DescribedGroupMember> members = new ArrayList<>();

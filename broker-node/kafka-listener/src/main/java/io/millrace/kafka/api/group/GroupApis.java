@@ -4,10 +4,13 @@ import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
 import java.util.List;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
@@ -15,6 +18,8 @@ import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 
@@ -36,6 +41,11 @@ public final class GroupApis {
                 Api.of(42, 0, 3, 2, DeleteGroupsRequestData::new, new DeleteGroups(core)),
                 Api.of(47, 0, 0, 1, OffsetDeleteRequestData::new, new OffsetDelete(core, groups)),
                 Api.of(68, 0, 1, 0, ConsumerGroupHeartbeatRequestData::new, new ConsumerGroupHeartbeat(core, groups)),
-                Api.of(69, 0, 1, 0, ConsumerGroupDescribeRequestData::new, new ConsumerGroupDescribe(core, groups)));
+                Api.of(69, 0, 1, 0, ConsumerGroupDescribeRequestData::new, new ConsumerGroupDescribe(core, groups)),
+                Api.of(76, 1, 1, 0, ShareGroupHeartbeatRequestData::new, new ShareGroupHeartbeat(core, groups)),
+                Api.of(77, 1, 1, 0, ShareGroupDescribeRequestData::new, new ShareGroupDescribe(core, groups)),
+                Api.of(90, 0, 1, 0, DescribeShareGroupOffsetsRequestData::new, new DescribeShareGroupOffsets(core)),
+                Api.of(91, 0, 0, 0, AlterShareGroupOffsetsRequestData::new, new AlterShareGroupOffsets(core, groups)),
+                Api.of(92, 0, 0, 0, DeleteShareGroupOffsetsRequestData::new, new DeleteShareGroupOffsets(core)));
     }
 }

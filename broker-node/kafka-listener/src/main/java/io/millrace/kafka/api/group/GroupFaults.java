@@ -23,6 +23,10 @@ final class GroupFaults {
         return ErrorTable.code(code(failure, ""), ErrorTable.Family.GROUP, false);
     }
 
+    static String message(Throwable failure) {
+        return Waiting.faultOf(failure, "").message();
+    }
+
     static ErrorCode code(Throwable failure, String resource) {
         return Waiting.faultOf(failure, resource).code();
     }

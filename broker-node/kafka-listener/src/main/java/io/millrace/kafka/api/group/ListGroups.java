@@ -20,7 +20,6 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 /** Lists the groups that this broker coordinates, those of the native protocol too. */
 record ListGroups(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<ListGroupsRequestData> {
     private static final String CLASSIC = "classic";
-    private static final String CONSUMER = "consumer";
 
     @Override
     public CompletableFuture<ListGroupsResponseData> answer(ListGroupsRequestData request, Call call) {
@@ -41,12 +40,16 @@ record ListGroups(KafkaCore core, KafkaGroupCoordinator groups) implements Api.H
     }
 
     private static ListedGroup listed(GroupSummary group, Map<String, KafkaGroup.State> states) {
-        KafkaGroup.State state = group.isClassic() ? states.get(group.name()) : null;
+        KafkaGroup.State state = group.isClassic() && !group.isShare() ? states.get(group.name()) : null;
         return new ListedGroup()
                 .setGroupId(group.name())
                 .setProtocolType(group.protocolType())
-                .setGroupState(state == null ? DescribeGroups.state(group.state()) : DescribeGroups.state(state))
-                .setGroupType(group.usesConsumerProtocol() ? CONSUMER : CLASSIC);
+                .setGroupState(state == null ? state(group) : DescribeGroups.state(state))
+                .setGroupType(group.usesConsumerProtocol() ? group.protocol() : CLASSIC);
+    }
+
+    private static String state(GroupSummary group) {
+        return group.isShare() && group.members() > 0 ? "Stable" : DescribeGroups.state(group.state());
     }
 
     private static Predicate<String> filter(List<String> values) {

@@ -44,8 +44,8 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
         if (request.groupId().isEmpty()) {
             throw GroupName.invalid(call.caller().qualify("")).asException();
         }
-        if (view == null) {
-            throw Faults.failed(ErrorCode.UNKNOWN_GROUP, resource, "The group does not exist.");
+        if (view == null || view.snapshot().isShare()) {
+            throw Faults.failed(ErrorCode.UNKNOWN_GROUP, resource, "There is no such consumer group.");
         }
         Map<String, Set<Integer>> wanted = new LinkedHashMap<>();
         request.topics().forEach(topic -> {

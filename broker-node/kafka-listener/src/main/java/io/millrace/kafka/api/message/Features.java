@@ -27,6 +27,7 @@ public final class Features {
         if (formats >= Formats.THIRD) {
             add(response, TRANSACTION_VERSION, TRANSACTION_LEVEL);
             add(response, "group.version", (short) 1);
+            add(response, "share.version", (short) 1);
         }
         return response.setFinalizedFeaturesEpoch(formats);
     }

@@ -3,6 +3,7 @@ package io.millrace.kafka.api.message;
 import com.google.common.base.Ascii;
 import io.millrace.error.Fault;
 import io.millrace.kafka.fault.ErrorTable;
+import io.millrace.kafka.fault.KafkaError;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 
@@ -18,6 +19,10 @@ public final class RefusalException extends Exception {
     public RefusalException(short error, String message) {
         super(Ascii.truncate(message, MAX_MESSAGE_LENGTH, "…"), null, false, false);
         this.error = error;
+    }
+
+    public static RefusalException repeated() {
+        return new RefusalException(KafkaError.INVALID_REQUEST, "The resource appears more than once in the request.");
     }
 
     /** Translates a fault about a topic. */

@@ -1,5 +1,6 @@
 package io.millrace.kafka.api.message;
 
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData.AlterShareGroupOffsetsResponseTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
@@ -10,6 +11,8 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData.ShareAcknowledgeTopicResponse;
+import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponse;
 
 /**
  * Creates the items that responses keep in Kafka's keyed collections. Those collections use open addressing, so adding
@@ -102,6 +105,33 @@ public final class ResponseItems {
 
     public static OffsetDeleteResponsePartition deletedOffsetsPartition() {
         return new OffsetDeleteResponsePartition() {
+            @Override
+            public int hashCode() {
+                return System.identityHashCode(this);
+            }
+        };
+    }
+
+    public static ShareFetchableTopicResponse sharedTopic() {
+        return new ShareFetchableTopicResponse() {
+            @Override
+            public int hashCode() {
+                return System.identityHashCode(this);
+            }
+        };
+    }
+
+    public static ShareAcknowledgeTopicResponse acknowledgedTopic() {
+        return new ShareAcknowledgeTopicResponse() {
+            @Override
+            public int hashCode() {
+                return System.identityHashCode(this);
+            }
+        };
+    }
+
+    public static AlterShareGroupOffsetsResponseTopic resetTopic() {
+        return new AlterShareGroupOffsetsResponseTopic() {
             @Override
             public int hashCode() {
                 return System.identityHashCode(this);

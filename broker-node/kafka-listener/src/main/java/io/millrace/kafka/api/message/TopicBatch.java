@@ -4,7 +4,6 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.kafka.fault.KafkaError;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -38,11 +37,7 @@ public interface TopicBatch<I, C, R> {
         List<C> commands = new ArrayList<>();
         List<Optional<RefusalException>> refusals = new ArrayList<>();
         for (I item : items) {
-            refusals.add(
-                    distinct.isRepeated(item)
-                            ? Optional.of(new RefusalException(
-                                    KafkaError.INVALID_REQUEST, "The resource appears more than once in the request."))
-                            : add(item, commands));
+            refusals.add(distinct.isRepeated(item) ? Optional.of(RefusalException.repeated()) : add(item, commands));
         }
         Iterator<ItemResult<Topic>> results = execute(commands).iterator();
         List<R> responses = new ArrayList<>(items.size());

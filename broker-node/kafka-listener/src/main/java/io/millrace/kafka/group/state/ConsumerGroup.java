@@ -11,6 +11,7 @@ import static io.millrace.kafka.fault.KafkaError.UNRELEASED_INSTANCE_ID;
 
 import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
+import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.state.ConsumerMember.Subscription;
 import io.millrace.kafka.group.state.ConsumerRoster.Entry;
 import io.millrace.replication.state.PartitionId;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * with its own heartbeats: it first releases the partitions that it loses, and then receives those that others have
  * released. So a partition never has two holders, and partitions that do not move are read without a pause.
  *
- * <p>{@link ClassicMemberAdapter} serves members that use the classic protocol. Not thread safe.
+ * <p>{@link ClassicMemberAdapter} serves members that use the classic protocol. A share group (KIP-932) has no
+ * such members, and its partitions have many holders. Not thread safe.
  */
 public final class ConsumerGroup implements KafkaGroup {
     public static final int SESSION_MILLIS = 45_000;
@@ -40,6 +42,9 @@ public final class ConsumerGroup implements KafkaGroup {
     private final int maxMembers;
     private final ConsumerRoster members = new ConsumerRoster();
     private final PendingResponses responses;
+    private final boolean isShare;
+    private int sessionMillis = SESSION_MILLIS;
+    private int heartbeatMillis = HEARTBEAT_MILLIS;
     private int groupEpoch;
     private int targetEpoch;
 
@@ -49,6 +54,7 @@ public final class ConsumerGroup implements KafkaGroup {
     /** Resumes from the stored state. Each member has one session timeout to send a heartbeat. */
     public ConsumerGroup(ConsumerSnapshot stored, int maxMembers, long now) {
         this.maxMembers = maxMembers;
+        this.isShare = stored.isShare();
         this.responses = new PendingResponses(stored.generation());
         this.groupEpoch = stored.groupEpoch();
         this.targetEpoch = stored.targetEpoch();
@@ -69,6 +75,17 @@ public final class ConsumerGroup implements KafkaGroup {
             return State.ASSIGNING;
         }
         return members.all().stream().allMatch(this::isReconciled) ? State.STABLE : State.RECONCILING;
+    }
+
+    @Override
+    public boolean isShare() {
+        return isShare;
+    }
+
+    /** Sets the session timeout and the heartbeat interval, which apply to each member from its next heartbeat on. */
+    public void configure(int session, int heartbeat) {
+        sessionMillis = session;
+        heartbeatMillis = Math.min(heartbeat, session / 2);
     }
 
     private boolean isReconciled(Entry entry) {
@@ -92,7 +109,8 @@ public final class ConsumerGroup implements KafkaGroup {
                 responses.generation(),
                 groupEpoch,
                 targetEpoch,
-                members.all().stream().map(Entry::member).toList());
+                members.all().stream().map(Entry::member).toList(),
+                isShare);
     }
 
     /** Returns the state in which a classic group continues this one, which must be idle. */
@@ -229,7 +247,7 @@ public final class ConsumerGroup implements KafkaGroup {
                         request,
                         NONE,
                         after.epoch(),
-                        isWaiting ? WAITING_HEARTBEAT_MILLIS : HEARTBEAT_MILLIS,
+                        isWaiting ? WAITING_HEARTBEAT_MILLIS : heartbeatMillis,
                         sendsAssignment ? after.assigned().keySet() : null),
                 now);
     }
@@ -251,7 +269,7 @@ public final class ConsumerGroup implements KafkaGroup {
 
     private ConsumerMember updated(@Nullable Entry known, ConsumerHeartbeat beat) {
         ConsumerMember before = known == null ? null : known.member();
-        return updated(known, beat.client(before), beat.subscription(before));
+        return updated(known, beat.client(before, sessionMillis), beat.subscription(before));
     }
 
     /**
@@ -303,7 +321,7 @@ public final class ConsumerGroup implements KafkaGroup {
             return holding;
         }
         Set<NamedPartition> wanted = entry.member().wanted();
-        Set<NamedPartition> free = Sets.filter(wanted, one -> !members.isHeld(one));
+        Set<NamedPartition> free = Sets.filter(wanted, one -> isShare || !members.isHeld(one));
         return holding.revoke(wanted, isOwned).assign(free, targetEpoch);
     }
 
@@ -357,6 +375,14 @@ public final class ConsumerGroup implements KafkaGroup {
 
     @Override
     public List<Action> join(Join join, long now) {
+        if (isShare) {
+            return done(
+                    Action.Joined.failed(
+                            join.request(),
+                            KafkaError.INCONSISTENT_GROUP_PROTOCOL,
+                            join.member().id()),
+                    now);
+        }
         return done(classic().join(join, now), now);
     }
 
@@ -375,6 +401,9 @@ public final class ConsumerGroup implements KafkaGroup {
 
     @Override
     public short commit(String id, String instance, int ofGeneration, Collection<PartitionId> partitions, long now) {
+        if (isShare) {
+            return KafkaError.GROUP_ID_NOT_FOUND;
+        }
         if (ofGeneration < 0 && members.size() == 0) {
             return NONE;
         }

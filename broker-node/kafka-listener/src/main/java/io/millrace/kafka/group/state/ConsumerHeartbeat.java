@@ -46,13 +46,13 @@ public record ConsumerHeartbeat(
         return owned == null || owned.contains(partition.id());
     }
 
-    Snapshot.Member client(@Nullable ConsumerMember known) {
+    Snapshot.Member client(@Nullable ConsumerMember known, int sessionMillis) {
         return new Snapshot.Member(
                 id,
                 known == null ? instance : known.client().instance(),
                 clientId,
                 host,
-                ConsumerGroup.SESSION_MILLIS,
+                sessionMillis,
                 known == null || rebalanceMillis >= 0
                         ? rebalanceMillis
                         : known.client().rebalanceMillis(),

@@ -10,11 +10,18 @@ import java.util.stream.Collectors;
  * @param generation rises with every change
  * @param groupEpoch rises when the target has to be computed again; no member has a higher epoch
  * @param targetEpoch the group epoch for which the members' targets were computed
+ * @param isShare whether the group is a share group, whose members all get all partitions of their topics
  */
-public record ConsumerSnapshot(int generation, int groupEpoch, int targetEpoch, List<ConsumerMember> members)
+public record ConsumerSnapshot(
+        int generation, int groupEpoch, int targetEpoch, List<ConsumerMember> members, boolean isShare)
         implements StoredGroup {
     public ConsumerSnapshot {
         members = List.copyOf(members);
+    }
+
+    /** Creates the state of a group that is no share group. */
+    public ConsumerSnapshot(int generation, int groupEpoch, int targetEpoch, List<ConsumerMember> members) {
+        this(generation, groupEpoch, targetEpoch, members, false);
     }
 
     /** Returns the assignor that most members have requested; {@code uniform} in a tie. */

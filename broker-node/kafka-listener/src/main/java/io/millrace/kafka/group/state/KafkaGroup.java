@@ -31,6 +31,10 @@ public sealed interface KafkaGroup permits ClassicGroup, ConsumerGroup {
 
     State state();
 
+    default boolean isShare() {
+        return false;
+    }
+
     /** Returns the owner epoch with which positions are stored. */
     int generation();
 

@@ -8,6 +8,10 @@ import org.jspecify.annotations.Nullable;
 public sealed interface StoredGroup permits Snapshot, ConsumerSnapshot {
     int generation();
 
+    default boolean isShare() {
+        return false;
+    }
+
     List<?> members();
 
     /** Returns which of some topics the members may read; null: the members are no consumers. */

@@ -1,0 +1,141 @@
+package io.millrace.broker.share;
+
+import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.queue.worker.DeliveryWindow;
+import io.millrace.broker.queue.worker.WorkerListener;
+import io.millrace.error.Fault;
+import io.millrace.replication.state.PartitionId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * Turns the requests of one share consumer at this broker into the calls of queue workers. One request runs at a time.
+ * Owned by the thread of its {@link Context}.
+ */
+public final class ShareSession {
+    private static final int MAX_FETCHED = 5_000;
+    private static final int MAX_ACQUIRED = 20_000;
+    private static final int RANGE_BYTES = 200;
+    private static final int WORKER_BYTES = 512;
+
+    private final Context context;
+    private final Map<UUID, ShareWorker> workers = new LinkedHashMap<>();
+    private CompletableFuture<Void> waitEnded = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> request = CompletableFuture.completedFuture(null);
+    private int turn;
+    private boolean isClosed;
+
+    /** @param thread runs tasks in their order, and never within the call */
+    public record Context(Executor thread, DeliveryWindow window, LongSupplier nanos) {}
+
+    /** The queue of a topic, and the partitions to fetch from. The set must not change. */
+    public record Source(
+            UUID queue,
+            long leaseNanos,
+            Set<Integer> partitions,
+            Function<WorkerListener, QueueDispatch.Session> join) {}
+
+    /**
+     * @param records sorted by offset. The receiver closes their memory
+     * @param faults of the partitions whose acknowledgements were not all stored
+     */
+    public record Result(Map<PartitionId, List<Delivery>> records, Map<PartitionId, Fault> faults) {}
+
+    public ShareSession(Context context) {
+        this.context = context;
+    }
+
+    /**
+     * Settles records, and fetches others. The result waits until the acknowledgements are stored. Unless
+     * {@code maxRecords} is 0, it also waits for a delivery or for {@link #endWait}.
+     *
+     * @param sources by the ids of their topics
+     */
+    public CompletableFuture<Result> exchange(
+            Map<UUID, Source> sources,
+            Map<PartitionId, List<Acknowledgement>> acknowledgements,
+            int maxRecords,
+            long maxBytes) {
+        new LinkedHashMap<>(workers).forEach((topic, worker) -> {
+            if (!worker.prepare(sources.get(topic))) {
+                workers.remove(topic);
+                worker.close();
+            }
+        });
+        Map<PartitionId, Fault> faults = new HashMap<>();
+        List<CompletableFuture<Void>> steps = new ArrayList<>();
+        acknowledgements.forEach((partition, some) -> {
+            ShareWorker worker = workers.get(partition.topic());
+            if (worker == null) {
+                faults.put(partition, ShareWorker.notAcquired());
+            } else {
+                steps.add(worker.acknowledge(partition.number(), some, fault -> faults.putIfAbsent(partition, fault)));
+            }
+        });
+        if (maxRecords > 0) {
+            waitEnded = new CompletableFuture<>();
+            steps.add(waitEnded);
+        }
+        int wanted = (int) Math.min(Math.min(maxRecords, MAX_FETCHED), MAX_ACQUIRED - sum(AcquiredRecords::size));
+        if (wanted > 0) {
+            sources.forEach((topic, source) -> steps.add(workers.computeIfAbsent(
+                            topic, any -> new ShareWorker(topic, source, context, this::endWait))
+                    .fetch(Math.max(1, wanted / sources.size()), Math.max(1, maxBytes / sources.size()), waitEnded)));
+        }
+        CompletableFuture<Result> result = CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> new Result(take(isClosed ? 0 : wanted), faults));
+        request = result;
+        return result;
+    }
+
+    /** There is a surplus only with more topics than wanted records. The topics then take turns. */
+    private Map<PartitionId, List<Delivery>> take(int wanted) {
+        List<ShareWorker> inTurn = new ArrayList<>(workers.values());
+        Collections.rotate(inTurn, turn++);
+        Map<PartitionId, List<Delivery>> taken = new HashMap<>();
+        int left = wanted;
+        for (ShareWorker worker : inTurn) {
+            left -= worker.take(left, taken);
+        }
+        return taken;
+    }
+
+    /** Ends the wait of the current request for records. */
+    public void endWait() {
+        waitEnded.complete(null);
+    }
+
+    /** Returns an estimate of the heap that the workers and their leases occupy. */
+    public long heapBytes() {
+        return (long) WORKER_BYTES * workers.size() + RANGE_BYTES * sum(AcquiredRecords::ranges);
+    }
+
+    private long sum(ToLongFunction<AcquiredRecords> measure) {
+        return workers.values().stream()
+                .flatMap(worker -> worker.acquired().stream())
+                .mapToLong(measure)
+                .sum();
+    }
+
+    /** Returns all acquired records to their queues, after the current request. That request gets no records. */
+    public void close() {
+        isClosed = true;
+        endWait();
+        var unused = request.whenComplete((result, failure) -> {
+            workers.values().forEach(ShareWorker::close);
+            workers.clear();
+        });
+    }
+}

@@ -1,0 +1,193 @@
+package io.millrace.kafka.api.share;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Sets;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.group.GroupMemory;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.GroupName;
+import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.broker.share.Acknowledgement;
+import io.millrace.broker.share.ShareQueues;
+import io.millrace.broker.share.ShareSession;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.millrace.kafka.api.KafkaCore;
+import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.fault.KafkaError;
+import io.millrace.replication.state.PartitionId;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A share session as the protocol has it: an epoch and a set of partitions. Each request checks the rights, the leaders
+ * and the queues again. Owned by the connection's thread.
+ */
+final class OpenSession {
+    private static final int SESSION_BYTES = 1024;
+    private static final int PARTITION_BYTES = 128;
+
+    /** The longest wait of a fetch with an error. Without any, the client would spin until it has new metadata. */
+    private static final long ERROR_WAIT_MILLIS = 100;
+
+    private final KafkaCore core;
+    private final ShareSession session;
+    private final GroupMemory memory;
+    private final GroupMemory.Account account;
+    private final Set<PartitionId> partitions = new TreeSet<>(ShareRequest.ORDER);
+    private int nextEpoch;
+    private int lockMillis;
+    private boolean isClosed;
+
+    OpenSession(KafkaCore core, ShareSession.Context context) {
+        this.core = core;
+        this.session = new ShareSession(context);
+        this.memory = core.core().groups().classic().memory();
+        this.account = memory.open();
+    }
+
+    boolean accepts(int epoch) {
+        return epoch == ShareRequest.OPEN || epoch == ShareRequest.CLOSE || epoch == nextEpoch;
+    }
+
+    /** Applies the epoch and the partitions of a request. Faults: OVERLOADED, and nothing has changed. */
+    void advance(ShareRequest request, Call call) {
+        ShareRequest.Fetch fetch = request.fetch();
+        if (fetch != null) {
+            long added =
+                    Sets.difference(request.partitions().keySet(), partitions).size();
+            memory.admit(
+                    call.login(),
+                    (nextEpoch == 0 ? SESSION_BYTES : 0) + PARTITION_BYTES * added,
+                    GroupName.resource(request.group()));
+            if (request.epoch() == ShareRequest.OPEN) {
+                partitions.clear();
+            }
+            partitions.addAll(request.partitions().keySet());
+            fetch.forgotten().forEach(partitions::remove);
+        }
+        nextEpoch = request.epoch() == Integer.MAX_VALUE ? 1 : request.epoch() + 1;
+        account();
+    }
+
+    private void account() {
+        account.settle(isClosed ? 0 : SESSION_BYTES + (long) PARTITION_BYTES * partitions.size() + session.heapBytes());
+    }
+
+    CompletableFuture<ShareResponse> run(ShareRequest request, Call call) {
+        Map<PartitionId, Fault> unreadable = new TreeMap<>(ShareRequest.ORDER);
+        Map<PartitionId, Fault> refused = new TreeMap<>(ShareRequest.ORDER);
+        Map<UUID, ShareSession.Source> sources = sources(request.group(), call, unreadable);
+        Map<PartitionId, List<Acknowledgement>> acknowledgements = acknowledgements(request, call, refused);
+        ShareRequest.Fetch fetch = request.fetch();
+        CompletableFuture<ShareSession.Result> result;
+        if (fetch == null || fetch.maxRecords() <= 0 || partitions.isEmpty() || request.epoch() == ShareRequest.CLOSE) {
+            unreadable.clear();
+            result = session.exchange(sources, acknowledgements, 0, 0);
+        } else {
+            result = session.exchange(sources, acknowledgements, fetch.maxRecords(), fetch.maxBytes());
+            limitWait(
+                    result,
+                    unreadable.isEmpty() ? fetch.maxWaitMillis() : Math.min(fetch.maxWaitMillis(), ERROR_WAIT_MILLIS),
+                    call);
+        }
+        return result.thenApply(done -> {
+            account();
+            refused.putAll(done.faults());
+            Map<UUID, Map<Integer, ShareResponse.Partition>> topics = new TreeMap<>();
+            for (PartitionId one : Iterables.concat(
+                    request.partitions().keySet(),
+                    unreadable.keySet(),
+                    done.records().keySet())) {
+                topics.computeIfAbsent(one.topic(), any -> new TreeMap<>())
+                        .put(
+                                one.number(),
+                                new ShareResponse.Partition(
+                                        done.records().getOrDefault(one, List.of()),
+                                        unreadable.get(one),
+                                        refused.get(one)));
+            }
+            return new ShareResponse(KafkaError.NONE, null, lockMillis, topics);
+        });
+    }
+
+    private void limitWait(CompletableFuture<?> result, long millis, Call call) {
+        Runnable end = () -> {
+            if (!result.isDone()) {
+                session.endWait();
+            }
+        };
+        Future<?> timer = core.timers().schedule(() -> call.loop().execute(end), millis, TimeUnit.MILLISECONDS);
+        var unused = result.whenComplete((done, failure) -> timer.cancel(false));
+    }
+
+    private Map<PartitionId, List<Acknowledgement>> acknowledgements(
+            ShareRequest request, Call call, Map<PartitionId, Fault> refused) {
+        Map<PartitionId, List<Acknowledgement>> all = new HashMap<>();
+        request.partitions().forEach((partition, batches) -> {
+            try {
+                if (!batches.isEmpty()) {
+                    all.put(place(call, partition).id(), ShareRequest.acknowledgements(batches));
+                }
+            } catch (FaultException e) {
+                refused.put(partition, e.fault());
+            }
+        });
+        return all;
+    }
+
+    private Map<UUID, ShareSession.Source> sources(String group, Call call, Map<PartitionId, Fault> unreadable) {
+        Map<UUID, ShareSession.Source> sources = new HashMap<>();
+        for (PartitionId partition : partitions) {
+            try {
+                Topic topic = place(call, partition).topic();
+                sources.computeIfAbsent(topic.id(), any -> source(topic, group))
+                        .partitions()
+                        .add(partition.number());
+            } catch (FaultException e) {
+                unreadable.put(partition, e.fault());
+            }
+        }
+        return sources;
+    }
+
+    private Partitions.Place place(Call call, PartitionId partition) {
+        Partitions.Place place =
+                core.core().partitions().place(call.caller(), partition.topic(), "", partition.number());
+        call.caller().requireTopic(Operation.READ, place.topic().name());
+        return place;
+    }
+
+    private ShareSession.Source source(Topic topic, String group) {
+        QueueEntry queue = ShareQueues.find(topic, group);
+        if (queue == null || queue.state() != QueueEntry.State.LIVE) {
+            throw ShareQueues.notReady(topic.resource());
+        }
+        lockMillis = Math.toIntExact(queue.settings().leaseMillis());
+        return new ShareSession.Source(
+                queue.id(),
+                TimeUnit.MILLISECONDS.toNanos(lockMillis),
+                new HashSet<>(),
+                worker -> core.core()
+                        .queues()
+                        .dispatch()
+                        .join(topic, queue, UUID.randomUUID(), WorkerOptions.DEFAULT, worker));
+    }
+
+    void close() {
+        isClosed = true;
+        session.close();
+        account();
+    }
+}

@@ -1,0 +1,207 @@
+package io.millrace.kafka;
+
+import static io.millrace.kafka.TransactionClients.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.io.Closer;
+import io.millrace.testing.FullStage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData.AcknowledgementBatch;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Single requests of share groups, including those that Kafka's clients do not send. */
+class ShareRequestsTest {
+    private static KafkaBroker broker;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        broker = KafkaBroker.start(directory);
+    }
+
+    @AfterAll
+    static void stop() {
+        broker.close();
+    }
+
+    private static ShareFetchRequestData request(String group, String member, int epoch) {
+        return new ShareFetchRequestData().setGroupId(group).setMemberId(member).setShareSessionEpoch(epoch);
+    }
+
+    private static ShareFetchRequestData request(
+            ShareClients group, int epoch, int partition, AcknowledgementBatch... batches) {
+        FetchTopic topic = new FetchTopic().setTopicId(group.topicId);
+        topic.partitions()
+                .add(new FetchPartition().setPartitionIndex(partition).setAcknowledgementBatches(List.of(batches)));
+        ShareFetchRequestData request = request(group.name, "m", epoch)
+                .setMaxRecords(batches.length == 0 ? 100 : 0)
+                .setMaxWaitMs(30_000);
+        request.topics().add(topic);
+        return request;
+    }
+
+    private static AcknowledgementBatch batch(long first, long last, int... types) {
+        return new AcknowledgementBatch()
+                .setFirstOffset(first)
+                .setLastOffset(last)
+                .setAcknowledgeTypes(
+                        IntStream.of(types).mapToObj(type -> (byte) type).toList());
+    }
+
+    private static Errors error(GroupConnection connection, ShareFetchRequestData request) {
+        return Errors.forCode(((ShareFetchResponseData) connection.ask(2, request)).errorCode());
+    }
+
+    private static PartitionData partition(GroupConnection connection, ShareFetchRequestData request) {
+        var response = (ShareFetchResponseData) connection.ask(1, request);
+        List<PartitionData> all = response.responses().iterator().next().partitions();
+        assertThat(all).hasSize(1);
+        return all.get(0);
+    }
+
+    private static ShareGroupHeartbeatResponseData join(GroupConnection connection, String group) {
+        return (ShareGroupHeartbeatResponseData) connection.ask(
+                1,
+                new ShareGroupHeartbeatRequestData()
+                        .setGroupId(group)
+                        .setMemberId("m")
+                        .setSubscribedTopicNames(List.of(group)));
+    }
+
+    @Test
+    void aSessionChecksItsEpochsAndAcknowledgements() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 2);
+                var next = new GroupConnection(broker)) {
+            group.send(6);
+            try (var connection = new GroupConnection(broker)) {
+                assertThat(error(connection, request(group, 1, 1))).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+                assertThat(error(connection, request(group, 0, -1))).isEqualTo(Errors.INVALID_REQUEST);
+                assertThat(error(connection, request(group, 0, 1, batch(0, 0, 1))))
+                        .isEqualTo(Errors.INVALID_REQUEST);
+                assertThat(partition(connection, request(group, 0, 9)).errorCode())
+                        .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+                assertThat(partition(connection, request(group, 0, 1)).errorCode())
+                        .as("no queue yet")
+                        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+                group.reset(1, 0);
+                assertThat(partition(connection, request(group, 0, 1)).acquiredRecords())
+                        .containsExactly(acquired(0, 2, 1));
+                assertThat(error(connection, request(group, 2, 1))).isEqualTo(Errors.INVALID_SHARE_SESSION_EPOCH);
+                int epoch = 1;
+                for (var invalid : List.of(
+                        batch(1, 0, 1), batch(0, 2, 1, 1), batch(0, 0, 5), batch(0, 0), batch(0, Long.MAX_VALUE, 1))) {
+                    assertThat(partition(connection, request(group, epoch++, 1, invalid))
+                                    .acknowledgeErrorCode())
+                            .isEqualTo(Errors.INVALID_REQUEST.code());
+                }
+                assertThat(partition(connection, request(group, epoch++, 1, batch(0, 1L << 60, 2)))
+                                .acknowledgeErrorCode())
+                        .isEqualTo(Errors.INVALID_RECORD_STATE.code());
+                assertThat(partition(connection, request(group, epoch, 1, batch(0, 1, 1, 3)))
+                                .acknowledgeErrorCode())
+                        .isZero();
+            }
+            assertThat(partition(next, request(group, 0, 1)).acquiredRecords())
+                    .as("after a broken connection")
+                    .containsExactly(acquired(2, 2, 2));
+            assertThat(partition(next, request(group, 0, 0)).acquiredRecords())
+                    .as("the partition that no session had")
+                    .containsExactly(acquired(0, 2, 1));
+        }
+    }
+
+    private static ShareFetchResponseData.AcquiredRecords acquired(long first, long last, int count) {
+        return new ShareFetchResponseData.AcquiredRecords()
+                .setFirstOffset(first)
+                .setLastOffset(last)
+                .setDeliveryCount((short) count);
+    }
+
+    @Test
+    void aNameBelongsToOneKindOfGroup() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 1);
+                var connection = new GroupConnection(broker)) {
+            group.reset(0, 0);
+            assertThat(connection.ask(GroupConnection.joining(group.name, 1)).errorCode())
+                    .isEqualTo(Errors.INCONSISTENT_GROUP_PROTOCOL.code());
+            assertThat(connection.commit(GroupConnection.outsider(group.name), group.name, 0))
+                    .isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+            var consumer = new ConsumerGroupHeartbeatRequestData()
+                    .setGroupId(group.name)
+                    .setMemberId("c")
+                    .setRebalanceTimeoutMs(1)
+                    .setSubscribedTopicNames(List.of())
+                    .setTopicPartitions(List.of());
+            assertThat(((ConsumerGroupHeartbeatResponseData) connection.ask(1, consumer)).errorCode())
+                    .isEqualTo(Errors.GROUP_ID_NOT_FOUND.code());
+            assertThatThrownBy(() -> group.admin
+                            .describeConsumerGroups(List.of(group.name))
+                            .all()
+                            .get())
+                    .hasCauseInstanceOf(GroupIdNotFoundException.class);
+
+            assertThat(connection.delete(group.name)).containsExactly(Errors.NONE);
+            assertThat(connection.commit(GroupConnection.outsider(group.name), group.name, 0))
+                    .isEqualTo(Errors.NONE);
+            connection.ask(1, consumer.setGroupId("with-members"));
+            for (String taken : List.of(group.name, "with-members")) {
+                assertThat(join(connection, taken).errorCode()).isEqualTo(Errors.GROUP_ID_NOT_FOUND.code());
+            }
+            assertThat(join(connection, "g".repeat(250)).errorCode()).isEqualTo(Errors.INVALID_GROUP_ID.code());
+        }
+    }
+
+    @Test
+    @FullStage
+    void theGroupsTimingAppliesToItsMembers() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 1);
+                var connection = new GroupConnection(broker)) {
+            group.set("share.heartbeat.interval.ms", "321");
+            await().atMost(PATIENCE).until(() -> join(connection, group.name).heartbeatIntervalMs() == 321);
+            group.set("share.session.timeout.ms", "1000");
+            join(connection, group.name);
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> connection.delete(group.name).contains(Errors.NONE));
+        }
+    }
+
+    @Test
+    @FullStage
+    void sessionsAreLimitedAndEndWithTheirConnection(@TempDir Path directory) throws Exception {
+        try (var own = KafkaBroker.start(directory, "limits.bytes-in-flight=64MiB");
+                var late = new GroupConnection(own)) {
+            try (Closer connections = Closer.create()) {
+                for (int i = 0; i < 100; i++) {
+                    var connection = new GroupConnection(own);
+                    connections.register(connection::close);
+                    for (int member = 0; member <= 100; member++) {
+                        assertThat(error(connection, request("g", "m" + member, 0)))
+                                .isEqualTo(member < 100 ? Errors.NONE : Errors.SHARE_SESSION_LIMIT_REACHED);
+                    }
+                    assertThat(error(connection, request("g", "m0", -1))).isEqualTo(Errors.NONE);
+                    assertThat(error(connection, request("g", "next", 0))).isEqualTo(Errors.NONE);
+                }
+                assertThat(error(late, request("g", "m", 0))).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED);
+            }
+            await().atMost(PATIENCE).until(() -> error(late, request("g", "m", 0)) == Errors.NONE);
+        }
+    }
+}
