@@ -74,9 +74,16 @@ data-directory: /var/lib/millrace
 # copy reuses from the local disk also counts towards the limit.
 #cluster.copy-rate: 64MiB
 
-# Number of data shards to create for each initial broker. A shard is a Raft group that holds many partitions.
-# auto means 2 on a machine with at least 8 CPUs, and otherwise 1. The setting has no effect on an existing
-# data directory.
+# How long the load of the shards must be uneven before the balancer moves partitions. Its other waits are
+# proportional to this value. Use the same value on all brokers.
+#cluster.balance-delay: 5m
+
+# The balancer moves no partition to this broker if its disk would then be fuller than this percentage.
+#cluster.balance-disk-percent: 80
+
+# Number of data shards to create for each initial broker. Each broker that joins later adds as many, up to
+# 16. A shard is a Raft group that holds many partitions. auto means 2 on a machine with at least 8 CPUs, and
+# otherwise 1. The setting has no effect on an existing data directory.
 #storage.shards: auto
 
 # Maximum size of a segment file.

@@ -365,6 +365,11 @@ public final class Admin {
                 .toList();
     }
 
+    /** Returns the calls that control which shards store which partitions. */
+    public Balancing balancing() {
+        return new Balancing(brokers);
+    }
+
     /** Looks up the offset of {@code place} in each partition. */
     public Map<TopicPartition, FoundOffset> offsets(Collection<TopicPartition> partitions, StartAt place) {
         try {

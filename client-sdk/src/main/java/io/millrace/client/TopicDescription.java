@@ -10,6 +10,10 @@ import java.util.Map;
  * @param partitions the partitions, sorted by number
  * @param config the explicitly set configuration
  * @param effectiveConfig the full configuration, including defaults
+ * @param replicas the number of replicas of each partition, which is at least {@code replication}
+ * @param balance {@code on} if the balancer may move the partitions, otherwise the reason: {@code off}, {@code upgraded}
+ *     or {@code atomic-write}; empty if an older broker responded
+ * @param colocated up to 100 topics that are colocated with this one; set only by {@link Admin#describeTopic}
  */
 public record TopicDescription(
         String name,
@@ -18,4 +22,19 @@ public record TopicDescription(
         int replication,
         List<PartitionDescription> partitions,
         Map<String, String> config,
-        Map<String, String> effectiveConfig) {}
+        Map<String, String> effectiveConfig,
+        int replicas,
+        String balance,
+        List<String> colocated) {
+    /** Creates a description without information on balancing. */
+    public TopicDescription(
+            String name,
+            String id,
+            Placement placement,
+            int replication,
+            List<PartitionDescription> partitions,
+            Map<String, String> config,
+            Map<String, String> effectiveConfig) {
+        this(name, id, placement, replication, partitions, config, effectiveConfig, replication, "", List.of());
+    }
+}

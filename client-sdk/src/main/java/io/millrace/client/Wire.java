@@ -57,7 +57,10 @@ final class Wire {
                 topic.getReplication(),
                 topic.getPartitionsList().stream().map(Wire::partition).toList(),
                 sorted(topic.getConfigMap()),
-                sorted(topic.getEffectiveConfigMap()));
+                sorted(topic.getEffectiveConfigMap()),
+                Math.max(topic.getReplication(), topic.getReplicas()),
+                topic.getBalance(),
+                List.copyOf(topic.getColocatedList()));
     }
 
     private static PartitionDescription partition(io.millrace.v1.PartitionDescription each) {

@@ -15,7 +15,17 @@ final class ApiReferenceTest {
     private static String rendered() throws IOException {
         ApiReference page = new ApiReference();
         for (String file : new String[] {
-            "produce", "fetch", "group", "queue", "transaction", "management", "admin", "namespace", "access", "common"
+            "produce",
+            "fetch",
+            "group",
+            "queue",
+            "transaction",
+            "management",
+            "admin",
+            "balance",
+            "namespace",
+            "access",
+            "common"
         }) {
             page.add(Files.readAllLines(FILES.resolve(file + ".proto")));
         }

@@ -12,6 +12,7 @@ import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.LayoutCommand;
+import io.millrace.internal.v1.MeasuredLoad;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.OnBehalf;
 import io.millrace.internal.v1.QueueCommand;
@@ -25,6 +26,7 @@ import io.millrace.v1.FetchResult;
 import io.millrace.v1.InitTransactionsRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
+import io.millrace.v1.ShardBalance;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.WorkRequest;
 import java.io.IOException;
@@ -59,6 +61,8 @@ class DescriptorTest {
                         ImportRequest.getDescriptor(),
                         MetadataEntry.getDescriptor(),
                         LayoutCommand.getDescriptor(),
+                        MeasuredLoad.getDescriptor(),
+                        ShardBalance.getDescriptor(),
                         StatusRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),

@@ -115,6 +115,7 @@ final class RightsTest {
         all.put(37, "{topics: [{name: 'NAME', count: 9}]}");
         all.put(42, "{groupsNames: ['NAME']}");
         all.put(44, "{resources: [{resourceType: 2, resourceName: 'NAME', " + setting + "}]}");
+        all.put(46, "{topics: [{name: 'NAME', partitionIndexes: [0]}]}");
         all.put(47, "{groupId: 'NAME', topics: [{name: 'NAME', partitions: [{partitionIndex: 0}]}]}");
         all.put(48, "{}");
         all.put(50, "{users: [{name: 'NAME'}]}");

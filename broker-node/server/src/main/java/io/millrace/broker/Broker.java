@@ -9,6 +9,7 @@ import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.start.BackgroundWork;
+import io.millrace.broker.start.BalanceParts;
 import io.millrace.broker.start.ClusterRole;
 import io.millrace.broker.start.CoreParts;
 import io.millrace.broker.start.Host;
@@ -51,7 +52,8 @@ public final class Broker implements RunningBroker {
         core = CoreParts.build(host, role);
         ClusterRole.Active active = role.activate(core);
         core.core().localShards().changed(); // the activation has found the leaders at other brokers
-        listeners = Listeners.open(host, role, core, active);
+        BalanceParts balance = BalanceParts.start(host, role, core, active.health());
+        listeners = Listeners.open(host, role, core, active, balance);
         active.register(listeners.entry(), refusal::complete);
         BackgroundWork.start(host, role.own(), core);
 

@@ -28,6 +28,7 @@ import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.InitTransactionsRequest;
 import io.millrace.v1.LoginRequest;
+import io.millrace.v1.MoveTopicRequest;
 import io.millrace.v1.NamespaceServiceGrpc;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.QueueServiceGrpc;
@@ -94,6 +95,11 @@ final class RightsTest {
         all.put("SetReplication", "{replication: 3}");
         all.put("ChangeBroker", "{change: 'DRAIN', broker: 1}");
         all.put("FinalizeFormats", "{}");
+        all.put("DescribeBalance", "{}");
+        all.put("SetBalancing", "{}");
+        all.put("SetTopicBalance", "{topic: 'NAME'}");
+        all.put("ColocateTopic", "{topic: 'NAME', beside: 'NAME'}");
+        all.put("MoveTopic", "{topic: 'NAME', shard: 1}");
         all.put("Fetch", "{parts: [{topic: 'NAME'}]}");
         all.put("Subscribe", "{topic: 'NAME'}");
         all.put("ListOffsets", "{queries: [{topic: 'NAME'}]}");
@@ -172,6 +178,7 @@ final class RightsTest {
                         LoginRequest.getDescriptor(),
                         DescribeTopicRequest.getDescriptor(),
                         FetchRequest.getDescriptor(),
+                        MoveTopicRequest.getDescriptor(),
                         ClaimRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),
                         InitTransactionsRequest.getDescriptor(),

@@ -2,6 +2,7 @@ package io.millrace.cli.cluster;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.MillraceClient;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -22,5 +23,12 @@ final class ClusterAddCommand extends ClusterChange {
     @Override
     protected ExitCode run(MillraceClient client) throws InterruptedException {
         return follow(client, "broker " + broker + " is added", client.admin().addBroker(broker));
+    }
+
+    @Override
+    protected Optional<String> furtherWork(MillraceClient client) {
+        return BalanceReport.query(client)
+                .filter(report -> report.balance().working())
+                .map(BalanceReport::progress);
     }
 }

@@ -9,6 +9,7 @@ import io.millrace.client.RetriableException;
 import io.millrace.text.Durations;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Option;
@@ -38,6 +39,11 @@ abstract class ClusterChange extends ClientCommand {
         return isWaiting ? await(client) : ExitCode.OK;
     }
 
+    /** Returns the progress of what {@code --wait} waits for besides replicas; nothing if it is done. */
+    protected Optional<String> furtherWork(MillraceClient client) {
+        return Optional.empty();
+    }
+
     private static String list(List<Integer> brokers) {
         return brokers.isEmpty()
                 ? "-"
@@ -51,15 +57,18 @@ abstract class ClusterChange extends ClientCommand {
             String state;
             try {
                 ClusterDescription cluster = client.admin().describeCluster();
-                if (cluster.moves().isEmpty() && isWhole(cluster)) {
+                Optional<String> further = furtherWork(client);
+                if (cluster.moves().isEmpty() && isWhole(cluster) && further.isEmpty()) {
                     print("done");
                     return ExitCode.OK;
                 }
-                state = String.join(
-                        "; ",
-                        cluster.moves().stream()
-                                .map(move -> "shard " + move.shard() + ": " + move.state())
-                                .toList());
+                state = cluster.moves().isEmpty()
+                        ? further.orElse("")
+                        : String.join(
+                                "; ",
+                                cluster.moves().stream()
+                                        .map(move -> "shard " + move.shard() + ": " + move.state())
+                                        .toList());
             } catch (RetriableException e) {
                 state = String.valueOf(e.getMessage());
             }

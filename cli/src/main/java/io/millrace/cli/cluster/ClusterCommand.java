@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             ClusterStatusCommand.class,
             ClusterHistoryCommand.class,
+            ClusterBalanceCommand.class,
             ClusterAddCommand.class,
             ClusterDrainCommand.class,
             ClusterReplaceCommand.class,
@@ -28,7 +29,8 @@ import picocli.CommandLine.Command;
         })
 public final class ClusterCommand extends CommandGroup {
     public ClusterCommand() {
-        super("missing subcommand: expected status, history, add, drain, replace, remove, replication, finalize,"
-                + " secure or local");
+        super(
+                "missing subcommand: expected status, history, balance, add, drain, replace, remove, replication, finalize,"
+                        + " secure or local");
     }
 }

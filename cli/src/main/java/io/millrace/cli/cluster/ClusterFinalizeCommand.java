@@ -23,6 +23,7 @@ final class ClusterFinalizeCommand extends ClientCommand {
                         ? "finalized the upgrade: the cluster writes formats " + now + " (previously " + before + ")"
                         : "there is nothing to finalize: the cluster writes formats " + now
                                 + ", the newest that all brokers support");
+        BalanceReport.query(client).ifPresent(report -> report.printExclusions(this::printError));
         return ExitCode.OK;
     }
 }

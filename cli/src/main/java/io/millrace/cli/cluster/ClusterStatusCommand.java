@@ -47,6 +47,10 @@ public final class ClusterStatusCommand extends ListingCommand {
             print("");
             print(moves(cluster));
         }
+        BalanceReport.query(client).ifPresent(report -> {
+            print("");
+            report.print(this::print, this::print);
+        });
         if (!cluster.problems().isEmpty()) {
             print("");
             cluster.problems().forEach(problem -> print(terminal.outStyle().bad("! ") + problem));

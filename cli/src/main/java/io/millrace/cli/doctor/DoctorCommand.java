@@ -1,5 +1,6 @@
 package io.millrace.cli.doctor;
 
+import io.millrace.cli.cluster.BalanceReport;
 import io.millrace.cli.command.ConnectionOptions;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.OutputOptions;
@@ -21,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -102,8 +104,10 @@ public final class DoctorCommand extends TerminalCommand {
     private List<Finding> cluster(List<BrokerLook> looks) {
         ConnectionOptions.Target target = connection.target(terminal);
         ClusterDescription cluster;
+        Optional<BalanceReport> balance;
         try (MillraceClient client = connection.open(terminal, PATIENCE)) {
             cluster = client.admin().describeCluster();
+            balance = BalanceReport.query(client);
         } catch (MillraceException e) {
             // Without configured brokers there may be no cluster yet: only a warning.
             return List.of(new Finding(
@@ -124,6 +128,9 @@ public final class DoctorCommand extends TerminalCommand {
             findings.addAll(KafkaAddresses.look(cluster, PATIENCE));
         }
         ClusterSecurity.look(cluster).ifPresent(findings::add);
+        balance.filter(report -> !report.exclusions().isEmpty())
+                .map(DoctorCommand::exclusions)
+                .ifPresent(findings::add);
         cluster.problems()
                 .forEach(problem -> findings.add(
                         new Finding("cluster", Verdict.BAD, problem, "Run 'millrace cluster status' for details.")));
@@ -131,6 +138,13 @@ public final class DoctorCommand extends TerminalCommand {
             findings.add(new Finding("cluster", Verdict.OK, "the brokers report no problems", ""));
         }
         return List.copyOf(findings);
+    }
+
+    private static Finding exclusions(BalanceReport report) {
+        String found = String.join("; ", report.exclusions());
+        return report.hasUpgradedTopics()
+                ? Finding.warning("balance", found, BalanceReport.REMEDY)
+                : Finding.ok("balance", found);
     }
 
     private BrokerLook look(ClusterDescription.Broker broker) {

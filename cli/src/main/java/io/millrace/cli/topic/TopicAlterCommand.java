@@ -2,13 +2,16 @@ package io.millrace.cli.topic;
 
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.command.OnOff;
 import io.millrace.cli.command.Words;
+import io.millrace.client.Balancing;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicDescription;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -21,10 +24,12 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  millrace topic alter flights --set max.batch.bytes=1048576",
             "  millrace topic alter flights --reset max.batch.bytes",
-            "  millrace topic alter orders --partitions 12"
+            "  millrace topic alter orders --partitions 12",
+            "  millrace topic alter totals --beside orders",
+            "  millrace topic alter --all --balance on"
         })
 final class TopicAlterCommand extends ClientCommand {
-    @Parameters(paramLabel = "TOPIC", description = "Topic name.")
+    @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Topic name.")
     private String name = "";
 
     @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Setting to change. May be repeated.")
@@ -40,11 +45,30 @@ final class TopicAlterCommand extends ClientCommand {
                     + " has a work queue with per-key ordering. Keys may map to different partitions afterwards.")
     private int partitions;
 
+    @Option(
+            names = "--balance",
+            paramLabel = "on|off",
+            description = "Whether the balancer may move the topic's partitions to other shards.")
+    private @Nullable OnOff balance;
+
+    @Option(names = "--all", description = "Apply --balance to the existing topics of all namespaces.")
+    private boolean isForAll;
+
+    @Option(
+            names = "--beside",
+            paramLabel = "TOPIC",
+            description =
+                    "Colocate with this topic from now on. The partitions must already be in the same shards. Cannot be undone.")
+    private String beside = "";
+
     @Override
     protected void check() {
+        boolean isOnlyBalance = set.isEmpty() && reset.isEmpty() && partitions == 0 && beside.isEmpty();
+        rejectIf(isForAll != name.isEmpty(), "specify either a TOPIC or --all");
+        rejectIf(isForAll && !isOnlyBalance, "--all can be combined only with --balance");
         rejectIf(
-                set.isEmpty() && reset.isEmpty() && partitions == 0,
-                "nothing to change: specify --set KEY=VALUE, --reset KEY or --partitions N");
+                isOnlyBalance && balance == null,
+                "nothing to change: specify --set KEY=VALUE, --reset KEY, --partitions N, --balance on|off or --beside TOPIC");
         for (String key : reset) {
             rejectIf(set.containsKey(key), key + " cannot be set and reset in the same command");
         }
@@ -52,16 +76,27 @@ final class TopicAlterCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) {
+        Balancing balancing = client.admin().balancing();
+        if (!beside.isEmpty()) {
+            balancing.colocate(name, beside);
+            print("topic " + name + " is colocated with topic " + beside);
+        }
         if (partitions != 0) {
             TopicDescription grown = client.admin().addPartitions(name, partitions);
             print("topic " + grown.name() + " has " + grown.partitions().size() + " partitions");
             PlacementNote.of(grown).ifPresent(terminal.err()::println);
-            if (set.isEmpty() && reset.isEmpty()) {
-                return ExitCode.OK;
-            }
         }
-        TopicDescription topic = client.admin().alterTopicConfig(name, set, reset);
-        print("settings of topic " + topic.name() + ": " + Words.of(topic.config()));
+        if (!set.isEmpty() || !reset.isEmpty()) {
+            TopicDescription topic = client.admin().alterTopicConfig(name, set, reset);
+            print("settings of topic " + topic.name() + ": " + Words.of(topic.config()));
+        }
+        if (balance != null && isForAll) {
+            int changed = balancing.setAllTopicsEnabled(balance == OnOff.ON);
+            print("balancing is " + Words.of(balance) + " for all topics (" + changed + " changed)");
+        } else if (balance != null) {
+            balancing.setTopicEnabled(name, balance == OnOff.ON);
+            print("balancing is " + Words.of(balance) + " for topic " + name);
+        }
         return ExitCode.OK;
     }
 }

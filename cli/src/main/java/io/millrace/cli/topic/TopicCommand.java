@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
             TopicListCommand.class,
             TopicDescribeCommand.class,
             TopicAlterCommand.class,
+            TopicMoveCommand.class,
             TopicEraseCommand.class,
             TopicTrimCommand.class,
             TopicDeleteCommand.class
@@ -25,6 +26,6 @@ import picocli.CommandLine.Command;
         })
 public final class TopicCommand extends CommandGroup {
     public TopicCommand() {
-        super("missing subcommand: expected create, list, describe, alter, trim, erase or delete");
+        super("missing subcommand: expected create, list, describe, alter, move, trim, erase or delete");
     }
 }

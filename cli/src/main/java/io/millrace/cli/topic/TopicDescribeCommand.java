@@ -1,5 +1,6 @@
 package io.millrace.cli.topic;
 
+import io.millrace.cli.cluster.BalanceReport;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Words;
@@ -76,6 +77,14 @@ final class TopicDescribeCommand extends ListingCommand {
                 .mapToLong(PartitionDescription::bytes)
                 .sum();
         print("holds        " + Figures.count(records, "record") + ", " + Figures.bytes(bytes));
+        if (!topic.balance().isEmpty()) {
+            print("replicas     " + topic.replicas());
+            print("balance      "
+                    + (topic.balance().equals("on") ? "on" : "off (" + BalanceReport.reason(topic.balance()) + ")"));
+        }
+        if (!topic.colocated().isEmpty()) {
+            print("beside       " + String.join(", ", topic.colocated()));
+        }
         print("");
         Table table = new Table(
                 ">PARTITION",

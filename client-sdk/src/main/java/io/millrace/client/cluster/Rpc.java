@@ -160,7 +160,7 @@ public final class Rpc {
         return null;
     }
 
-    void pause(long pauseNanos) {
+    public void pause(long pauseNanos) {
         pauseLock.lock();
         try {
             long left = pauseNanos;

@@ -59,6 +59,7 @@ class ArchitectureTest {
     /** The parts of the core that act on behalf of callers. */
     private static final Set<String> SERVICES = Set.of(
             "Appends",
+            "BalanceAdmin",
             "BrokerChanges",
             "DeadMessages",
             "DelayedMessages",
@@ -88,6 +89,7 @@ class ArchitectureTest {
         "io.millrace.error..",
         "io.millrace.text..",
         "io.millrace.replication.state..",
+        "io.millrace.broker.balance..",
         "io.millrace.broker.group.state..",
         "io.millrace.client.lanes..",
         "io.millrace.amqp.wire..",

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -30,10 +31,12 @@ import java.util.TreeSet;
  * repeated. Thread safe. A call blocks for the metadata's timeout at most. It throws
  * {@link io.millrace.error.FaultException}: UNKNOWN_BROKER, BROKER_NOT_EMPTY, REPLICATION_UNSUPPORTED, INVALID_REQUEST,
  * and as {@link MetadataShard}.
+ *
+ * @param addShards adds the shards that the present number of brokers calls for
  */
-public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
+public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnable addShards) {
     /**
-     * Spreads the replicas evenly over all brokers, this one included. A broker that was being drained stays in the
+     * Adds missing shards, and spreads the replicas evenly over all brokers. A broker that was being drained stays in the
      * cluster, and one that was removed may start again.
      */
     public List<Move> add(Caller caller, int broker) {
@@ -49,8 +52,16 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health) {
             return List.of(); // it does not run yet
         }
         member(broker);
-        ClusterImage image = metadata.brokers().setState(broker, BrokerEntry.State.ACTIVE);
-        return place(image, Spread.even(image));
+        ClusterImage before = metadata.brokers().setState(broker, BrokerEntry.State.ACTIVE);
+        addShards.run();
+        ClusterImage image = metadata.image();
+        Map<Integer, List<Integer>> placement = new TreeMap<>(Spread.even(image));
+        for (ShardEntry shard : image.shards().values()) {
+            if (shard.state() == ShardEntry.State.CREATING) {
+                placement.put(shard.id(), shard.replicas()); // it must keep its founder
+            }
+        }
+        return place(before, placement);
     }
 
     /** Gives every shard three or five replicas. REPLICATION_UNSUPPORTED if too few brokers are active and respond. */

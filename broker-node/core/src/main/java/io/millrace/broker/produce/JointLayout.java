@@ -5,13 +5,19 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -24,6 +30,9 @@ final class JointLayout {
 
     /** The names of the request's partitions, by shard. */
     private final SortedMap<Integer, SortedSet<String>> shards = new TreeMap<>();
+
+    private final Set<PartitionId> colocationKeys = new HashSet<>();
+    private final Map<UUID, Topic> topics = new HashMap<>();
 
     private JointLayout(JointRequest request) {
         this.request = request;
@@ -48,6 +57,8 @@ final class JointLayout {
     private void add(Topic topic, int partition) {
         shards.computeIfAbsent(Partitions.shardOf(topic, partition), shard -> new TreeSet<>())
                 .add(topic.name() + "/" + partition);
+        colocationKeys.add(topic.colocationKey(partition));
+        topics.put(topic.id(), topic);
     }
 
     private void spread(Topic topic) {
@@ -78,15 +89,20 @@ final class JointLayout {
 
     /**
      * Returns the partitions for records without a key or partition. These are the partitions with a condition, or else
-     * those in the shard of the positions.
+     * those colocated with the positions, or else those in their shard.
      */
     private List<Integer> open(Topic topic) {
-        return request.expectedEnds().isEmpty()
-                ? IntStream.range(0, topic.partitions().size())
-                        .filter(number -> shards.containsKey(Partitions.shardOf(topic, number)))
-                        .boxed()
-                        .toList()
-                : request.expectedEnds().keySet().stream().sorted().toList();
+        if (!request.expectedEnds().isEmpty()) {
+            return request.expectedEnds().keySet().stream().sorted().toList();
+        }
+        List<Integer> inShard = IntStream.range(0, topic.partitions().size())
+                .filter(number -> shards.containsKey(Partitions.shardOf(topic, number)))
+                .boxed()
+                .toList();
+        List<Integer> colocated = inShard.stream()
+                .filter(number -> colocationKeys.contains(topic.colocationKey(number)))
+                .toList();
+        return colocated.isEmpty() ? inShard : colocated;
     }
 
     private void check() {
@@ -114,5 +130,10 @@ final class JointLayout {
 
     int shard() {
         return shards.firstKey();
+    }
+
+    /** Returns the request's topics if a reassignment could separate its partitions; otherwise none. */
+    List<Topic> togetherByChance() {
+        return colocationKeys.size() > 1 ? List.copyOf(topics.values()) : List.of();
     }
 }

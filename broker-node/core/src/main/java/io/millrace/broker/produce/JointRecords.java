@@ -32,6 +32,7 @@ public record JointRecords(
         Topics topics,
         Groups groups,
         Appends appends,
+        BalanceExclusions exclusions,
         InstantSource wallClock,
         LongSupplier nanos) {
     private static void check(Caller caller, JointRequest request) {
@@ -56,6 +57,7 @@ public record JointRecords(
     public List<Placed> publish(Caller caller, JointRequest request, long deadlineNanos) {
         check(caller, request);
         JointLayout layout = JointLayout.of(request, name -> partitions.topic(caller, name));
+        layout.togetherByChance().forEach(exclusions::exclude);
         List<PlainBatch> batches = new ArrayList<>();
         List<Appends.Received> received = new ArrayList<>();
         layout.records().forEach((partition, indexes) -> {

@@ -18,6 +18,7 @@ import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
+import io.millrace.broker.rpc.admin.BalanceService;
 import io.millrace.broker.rpc.admin.NamespaceService;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.Callers;
@@ -135,6 +136,7 @@ public final class GrpcServer {
                 .addService(new ProduceService(core, settings, transport.arrays(), errors, deadlines, gate))
                 .addService(new FetchService(core, settings, errors, deadlines, gate, positions::claim))
                 .addService(new AdminService(core, settings, errors, deadlines, gate))
+                .addService(new BalanceService(settings.balanceAdmin(), errors))
                 .addService(positions)
                 .addService(groups)
                 .addService(transactions)

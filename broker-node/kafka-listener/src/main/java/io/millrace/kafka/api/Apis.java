@@ -24,6 +24,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -72,6 +73,7 @@ public final class Apis {
                 Api.of(23, 2, 4, 4, OffsetForLeaderEpochRequestData::new, new OffsetForLeaderEpoch(core)),
                 Api.of(32, 1, 4, 4, DescribeConfigsRequestData::new, new DescribeConfigs(core)),
                 Api.of(35, 1, 4, 2, DescribeLogDirsRequestData::new, new DescribeLogDirs(core)),
+                Api.of(46, 0, 0, 0, ListPartitionReassignmentsRequestData::new, new ListPartitionReassignments(core)),
                 Api.of(60, 0, 2, 0, DescribeClusterRequestData::new, new DescribeCluster(core)),
                 Api.of(74, 0, 1, 0, ListConfigResourcesRequestData::new, new ListConfigResources(core)),
                 Api.of(75, 0, 0, 0, DescribeTopicPartitionsRequestData::new, new DescribeTopicPartitions(core)));

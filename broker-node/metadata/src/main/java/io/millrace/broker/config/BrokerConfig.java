@@ -249,11 +249,14 @@ public record BrokerConfig(
      * @param retainedBytes of payload that are kept for them
      * @param rate bytes per second of a replica that copies the shard
      */
-    public record Copies(int retainedEntries, long retainedBytes, long rate) {
+    public record Copies(
+            int retainedEntries, long retainedBytes, long rate, Duration balanceDelay, int balanceDiskPercent) {
         public Copies {
             Settings.RETAINED_ENTRIES.check(retainedEntries);
             Settings.RETAINED_BYTES.check(retainedBytes);
             Settings.COPY_RATE.check(rate);
+            Settings.BALANCE_DELAY.check(balanceDelay);
+            Settings.BALANCE_DISK_PERCENT.check(balanceDiskPercent);
         }
     }
 

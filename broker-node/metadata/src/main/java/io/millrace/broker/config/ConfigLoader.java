@@ -169,7 +169,11 @@ public final class ConfigLoader {
                 new BrokerConfig.Cluster(clusterId(), value(Settings.BROKER_ID), value(Settings.RACK)),
                 peers(),
                 new BrokerConfig.Copies(
-                        value(Settings.RETAINED_ENTRIES), value(Settings.RETAINED_BYTES), value(Settings.COPY_RATE)),
+                        value(Settings.RETAINED_ENTRIES),
+                        value(Settings.RETAINED_BYTES),
+                        value(Settings.COPY_RATE),
+                        value(Settings.BALANCE_DELAY),
+                        value(Settings.BALANCE_DISK_PERCENT)),
                 new BrokerConfig.Storage(
                         valueOr(Settings.SHARDS, Math.max(1, Math.min(2, processors / 4))),
                         value(Settings.SEGMENT_BYTES),

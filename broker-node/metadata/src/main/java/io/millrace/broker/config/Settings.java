@@ -103,12 +103,25 @@ public final class Settings {
             "64MiB",
             "Maximum total rate, in bytes per second, at which this broker copies shards from other brokers."
                     + " Data that a copy reuses from the local disk also counts towards the limit.");
+    public static final Setting<Duration> BALANCE_DELAY = Setting.duration(
+            "cluster.balance-delay",
+            Duration.ofSeconds(1),
+            Duration.ofDays(1),
+            "5m",
+            "How long the load of the shards must be uneven before the balancer moves partitions. Its other waits are"
+                    + " proportional to this value. Use the same value on all brokers.");
+    public static final Setting<Integer> BALANCE_DISK_PERCENT = Setting.number(
+            "cluster.balance-disk-percent",
+            1,
+            100,
+            "80",
+            "The balancer moves no partition to this broker if its disk would then be fuller than this percentage.");
     public static final Setting<Integer> SHARDS = Setting.number(
             "storage.shards",
             1,
             64,
             AUTO,
-            "Number of data shards to create for each initial broker. A shard is a Raft group that holds many partitions. auto means 2 on a machine with at least 8 CPUs, and otherwise 1. The setting has no effect on an existing data directory.");
+            "Number of data shards to create for each initial broker. Each broker that joins later adds as many, up to 16. A shard is a Raft group that holds many partitions. auto means 2 on a machine with at least 8 CPUs, and otherwise 1. The setting has no effect on an existing data directory.");
     public static final Setting<Long> SEGMENT_BYTES =
             Setting.bytes("storage.segment-bytes", MIB, GIB, "256MiB", "Maximum size of a segment file.");
     public static final Setting<Long> DISK_RESERVE = Setting.bytes(
@@ -497,6 +510,8 @@ public final class Settings {
             RETAINED_ENTRIES,
             RETAINED_BYTES,
             COPY_RATE,
+            BALANCE_DELAY,
+            BALANCE_DISK_PERCENT,
             SHARDS,
             SEGMENT_BYTES,
             DISK_RESERVE,

@@ -422,7 +422,7 @@ public final class Membership implements AutoCloseable {
         return self;
     }
 
-    Formation formation() {
+    public Formation formation() {
         return formation;
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.broker.balance.ShardCount;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.WallClocks;
@@ -124,6 +125,13 @@ final class ClusterMember implements ClusterRole {
     @Override
     public FullDisks fullDisks() {
         return membership.fullDisks();
+    }
+
+    @Override
+    public ShardCount shardCount() {
+        return new ShardCount(
+                membership.formation().dataShards(),
+                membership.formation().voters().size());
     }
 
     @Override

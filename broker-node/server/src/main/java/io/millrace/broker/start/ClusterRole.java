@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.broker.balance.ShardCount;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.WallClocks;
@@ -51,6 +52,8 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
     void publishTime(long wallMillis, long steadyMillis);
 
     FullDisks fullDisks();
+
+    ShardCount shardCount();
 
     Routes routes();
 

@@ -33,6 +33,7 @@ import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.produce.Appends;
+import io.millrace.broker.produce.BalanceExclusions;
 import io.millrace.broker.produce.BatchLimits;
 import io.millrace.broker.produce.DiskSpace;
 import io.millrace.broker.produce.JointRecords;
@@ -192,7 +193,14 @@ public record CoreParts(
                 producerIds,
                 appends,
                 plain,
-                new JointRecords(partitions, topics, groups, appends, environment.time(), nanos),
+                new JointRecords(
+                        partitions,
+                        topics,
+                        groups,
+                        appends,
+                        new BalanceExclusions(shared, parts.pool("balance-exclusions", 1)),
+                        environment.time(),
+                        nanos),
                 fetches,
                 grouped,
                 new QueueCore(

@@ -2,7 +2,6 @@ package io.millrace.broker.start;
 
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.admin.BrokerChanges;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.config.Setting;
@@ -51,11 +50,12 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
     private static final int ADMISSION_THREADS = 4;
     private static final int CONSOLE_THREADS = 6;
 
-    public static Listeners open(Host host, ClusterRole role, CoreParts built, ClusterRole.Active active) {
+    public static Listeners open(
+            Host host, ClusterRole role, CoreParts built, ClusterRole.Active active, BalanceParts balance) {
         BrokerConfig.Listen listen = host.config().listen();
         Core core = built.core();
         History history = new History();
-        GrpcServer grpc = startGrpc(host, built, active, history);
+        GrpcServer grpc = startGrpc(host, built, active, balance, history);
         core.logins()
                 .writeLocal(
                         host.directory().root(),
@@ -109,7 +109,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 : null;
     }
 
-    private static GrpcServer startGrpc(Host host, CoreParts built, ClusterRole.Active active, History history) {
+    private static GrpcServer startGrpc(
+            Host host, CoreParts built, ClusterRole.Active active, BalanceParts balance, History history) {
         BrokerConfig config = host.config();
         BrokerConfig.Limits limits = config.limits();
         Environment environment = host.environment();
@@ -136,7 +137,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                         environment.time(),
                         environment.random(),
                         active.health(),
-                        new BrokerChanges(built.core().metadata(), active.health()),
+                        balance.brokerChanges(),
+                        balance.admin(),
                         history,
                         built.calls(),
                         built.readers(),

@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.broker.balance.ShardCount;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.WallClocks;
@@ -75,6 +76,11 @@ record Standalone(Host host, OwnReplicas own, LeaderClient leaders, Semaphore me
     @Override
     public FullDisks fullDisks() {
         return new FullDisks(host.nanos());
+    }
+
+    @Override
+    public ShardCount shardCount() {
+        return new ShardCount(host.directory().identity().dataShards(), 1);
     }
 
     @Override

@@ -99,7 +99,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private static final int MAX_KEYS = 1_000;
 
     /** Maximum length of a list of partitions, topics, groups or queues. */
-    private static final int MAX_ITEMS = 100_000;
+    static final int MAX_ITEMS = 100_000;
+
+    private static final int MAX_COLOCATED = 100;
 
     private static final Numbers NONE = new Numbers(0, 0);
 
@@ -149,7 +151,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     }
 
     /** Checks the length of a list before any work is done for its elements. */
-    private static void requireAtMost(int max, int count, String field, String resource) {
+    static void requireAtMost(int max, int count, String field, String resource) {
         if (count > max) {
             throw Faults.failed(
                     ErrorCode.INVALID_REQUEST,
@@ -216,13 +218,16 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 throw Faults.invalid(topic.resource(), "from_partition and max_partitions must not be negative.");
             }
             Numbers wanted = Numbers.of(request.getFromPartition(), request.getMaxPartitions());
+            Map<Integer, Bounds> bounds = request.getWithoutBounds()
+                    ? Map.of()
+                    : topics.bounds(topic, wanted, deadlines.ofCallAtMost(BOUNDS_PATIENCE));
+            List<String> colocated = BalanceService.visibleNames(
+                            metadata.image().topics().colocated(topic.anchor()), Callers.current())
+                    .filter(name -> !name.equals(topic.name()))
+                    .limit(MAX_COLOCATED)
+                    .toList();
             return DescribeTopicResponse.newBuilder()
-                    .setTopic(description(
-                            topic,
-                            wanted,
-                            request.getWithoutBounds()
-                                    ? Map.of()
-                                    : topics.bounds(topic, wanted, deadlines.ofCallAtMost(BOUNDS_PATIENCE))))
+                    .setTopic(description(topic, wanted, bounds).toBuilder().addAllColocated(colocated))
                     .build();
         });
     }
@@ -296,6 +301,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                             case CLIENT -> io.millrace.v1.Placement.CLIENT;
                         })
                 .setReplication(topic.replication())
+                .setReplicas(metadata.image().replication())
+                .setBalance(topic.balance().text())
                 .setPartitionCount(topic.partitions().size());
         if (Callers.current().may(Operation.DESCRIBE_CONFIGS, Resource.topic(topic.name()))) {
             description
@@ -359,7 +366,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             ClusterHealth.View view = request.getWithHealth() ? health.look() : health.glance();
             image.brokers().values().forEach(broker -> response.addBrokers(description(broker, view)));
             if (Callers.current().may(Operation.DESCRIBE, Resource.CLUSTER)) {
-                image.shards().values().forEach(shard -> response.addShards(description(shard, view)));
+                // A shard that is being created may have no leader, which clients would report as an outage.
+                image.shards().values().stream()
+                        .filter(shard -> shard.state() != ShardEntry.State.CREATING)
+                        .forEach(shard -> response.addShards(description(shard, view)));
                 response.addAllProblems(view.problems());
                 view.moves().forEach(move -> response.addMoves(description(move)));
             }

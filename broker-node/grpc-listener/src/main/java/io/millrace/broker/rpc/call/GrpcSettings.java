@@ -1,6 +1,7 @@
 package io.millrace.broker.rpc.call;
 
 import io.grpc.ServerCredentials;
+import io.millrace.broker.admin.BalanceAdmin;
 import io.millrace.broker.admin.BrokerChanges;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.net.ConnectionLimit;
@@ -39,6 +40,7 @@ public record GrpcSettings(
         RandomGenerator random,
         ClusterHealth health,
         BrokerChanges brokerChanges,
+        BalanceAdmin balanceAdmin,
         History history,
         Executor blocking,
         Executor readers,

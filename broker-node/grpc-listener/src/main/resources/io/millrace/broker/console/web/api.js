@@ -11,6 +11,7 @@ export class ApiError extends Error {
 const SERVICES = {
   access: 'millrace.v1.AccessService',
   admin: 'millrace.v1.AdminService',
+  balance: 'millrace.v1.BalanceService',
   namespace: 'millrace.v1.NamespaceService',
   produce: 'millrace.v1.ProduceService',
   fetch: 'millrace.v1.FetchService',

@@ -1,5 +1,6 @@
 // Brokers: their disks, processors and forces; the shards, and who has them.
 import { call, history } from './api.js';
+import { balancing } from './balancing.js';
 import { h, live, table } from './dom.js';
 import { spark } from './chart.js';
 import { bytes, byteRate, count, duration, percent } from './format.js';
@@ -19,6 +20,7 @@ export function brokers(_, signal) {
         return [one.id, null];
       }
     })));
+    const balance = cluster.shards.length > 0 && cluster.formats >= 3 && await call('balance.DescribeBalance', {}, { signal });
     return h('div', {},
       h('h1', {}, 'Brokers'),
       table('Brokers', ['Broker', 'Address', '~Rack', 'State', '>Disk free', 'Fsync p99', 'CPU', '~Disk writes', '>~Heap'],
@@ -37,6 +39,7 @@ export function brokers(_, signal) {
       cluster.shards.length > 0 && h('section', {}, h('h2', {}, 'Shards'), map(cluster), table('Shards', ['Shard', 'Kind', '>Leader', '>~Term', '>~Entries', 'Replicas'],
         cluster.shards.map((shard) => [shard.id, shard.kind, shard.leader < 0 ? h('span', { class: 'bad' }, 'none') : shard.leader, count(shard.term),
           count(shard.appliedIndex),
-          shard.replicas.map((one) => `${one.broker}${one.problem ? ` (${one.problem})` : Number(one.lag) ? ` (${count(one.lag)} behind)` : ''}`).join(', ')]))));
+          shard.replicas.map((one) => `${one.broker}${one.problem ? ` (${one.problem})` : Number(one.lag) ? ` (${count(one.lag)} behind)` : ''}`).join(', ')]))),
+      balance && balancing(balance));
   });
 }

@@ -1,5 +1,6 @@
 // Topics, and what one of them holds.
 import { brokerIds, call, history } from './api.js';
+import { exclusion } from './balancing.js';
 import { figures, h, link, live, table } from './dom.js';
 import { spark } from './chart.js';
 import { filtered, pages } from './list.js';
@@ -100,7 +101,9 @@ function settings(name, signal) {
     const found = (await call('admin.DescribeTopic', { name, withoutBounds: true, maxPartitions: 1 }, { signal })).topic;
     const set = new Set(Object.keys(found.config));
     return h('div', {},
-      figures(['Partitions', count(found.partitionCount)], ['Replication factor', String(found.replication)], ['Key placement', words(found.placement)]),
+      figures(['Partitions', count(found.partitionCount)], ['Replication factor', String(found.replicas)], ['Key placement', words(found.placement)]),
+      found.balance !== 'on' && h('p', {}, `Excluded from balancing: ${exclusion(found.balance)}.`),
+      found.colocated.length > 0 && h('p', {}, `Colocated with ${found.colocated.join(', ')}.`),
       table('Settings', ['Setting', 'Value', ''],
         Object.entries(found.effectiveConfig).sort().map(([key, value]) => [key, value, set.has(key) ? 'set' : h('span', { class: 'quiet' }, 'default')])),
       h('p', { class: 'quiet' }, `To change a setting, run: millrace topic alter ${name} --set KEY=VALUE`));

@@ -38,7 +38,11 @@ public record Layout(
     }
 
     /** Why a reassignment was cancelled. It outlasts the reassignment, so that operators can read it. */
-    public record Cancellation(long id, int source, int target, String cause) {}
+    public record Cancellation(long id, int source, int target, String cause) {
+        public String message() {
+            return "Reassignment " + id + " from shard " + source + " to shard " + target + " was cancelled: " + cause;
+        }
+    }
 
     public @Nullable Reassignment reassignment(long id) {
         return reassignments.get(id);

@@ -1,0 +1,173 @@
+package io.millrace.broker.balance;
+
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.layout.Balance;
+import io.millrace.broker.metadata.scale.ShardChanges;
+import io.millrace.broker.placement.Spread;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Spreads the load of a cluster over its brokers. In this order, it adjusts the number of shards, empties retiring
+ * shards, evens out partitions and slots, and evens out replicas. So each step sees the final result of the earlier
+ * ones, and little is copied twice.
+ *
+ * <p>A state machine without clocks, threads or I/O; not thread safe. Its state consists of timers only, so a new
+ * leader of the metadata can start with a new instance.
+ */
+public final class Balancer {
+    private static final int MAX_WAITS = 20;
+
+    private final ShardCount count;
+    private final Timing timing;
+    private final RecentReassignments recent;
+    private final Imbalances imbalances;
+    private List<Integer> members = List.of();
+    private long membersSinceMillis;
+
+    /**
+     * @param waits why something that is needed does not happen yet, a sentence each
+     * @param isWorking more actions are expected soon
+     */
+    public record Decision(List<Action> actions, List<String> waits, boolean isWorking) {
+        public static final Decision NONE = new Decision(List.of(), List.of(), false);
+
+        public Decision {
+            actions = List.copyOf(actions);
+            waits = waits.stream().limit(MAX_WAITS).toList();
+        }
+
+        private static Decision of(List<Action> actions) {
+            return new Decision(actions, List.of(), !actions.isEmpty());
+        }
+
+        private static Decision waiting(String why, boolean isWorking) {
+            return new Decision(List.of(), List.of(why), isWorking);
+        }
+
+        private Decision and(Decision other) {
+            return new Decision(
+                    Stream.concat(actions.stream(), other.actions.stream()).toList(),
+                    Stream.concat(waits.stream(), other.waits.stream()).toList(),
+                    isWorking || other.isWorking);
+        }
+    }
+
+    public Balancer(ShardCount count, Timing timing) {
+        this.count = count;
+        this.timing = timing;
+        this.recent = new RecentReassignments(timing);
+        this.imbalances = new Imbalances(timing);
+    }
+
+    /** @param nowMillis of a monotonic clock */
+    public Decision pass(ClusterImage image, Observation seen, Candidate.Source candidates, long nowMillis) {
+        List<Integer> membersNow =
+                ShardCount.members(image).stream().map(BrokerEntry::id).toList();
+        if (!membersNow.equals(members)) {
+            members = membersNow;
+            membersSinceMillis = nowMillis;
+        }
+        recent.update(image, nowMillis);
+        imbalances.update(ShardCount.inState(image, ShardEntry.State.ACTIVE), nowMillis);
+        Decision running = new Decision(
+                recent.stalled(image, seen, nowMillis),
+                List.of(),
+                !image.layout().reassignments().isEmpty());
+        if (!image.layout().isBalancing() || members.size() < 2) {
+            return running;
+        }
+        boolean isStable = nowMillis - membersSinceMillis >= timing.membership();
+        Optional<String> obstacle = ShardCount.obstacle(image, seen.roomBytes().keySet());
+        Decision shards = changeShards(image, seen, obstacle, isStable);
+        if (shards.isWorking()) {
+            return running.and(shards);
+        }
+        Decision all = running.and(shards).and(new Pairing(image, seen, candidates, recent, imbalances).plan());
+        if (all.isWorking()
+                || !isStable
+                || obstacle.isPresent()
+                || !seen.obstacles().isEmpty()) {
+            return all;
+        }
+        List<Action> placements = new ArrayList<>();
+        Spread.even(image).forEach((shard, replicas) -> placements.add(new Action.Place(shard, replicas)));
+        return all.and(Decision.of(placements));
+    }
+
+    private Decision changeShards(ClusterImage image, Observation seen, Optional<String> obstacle, boolean isStable) {
+        List<Action> ended = endRetirements(image);
+        if (!ended.isEmpty()) {
+            return Decision.of(ended);
+        }
+        List<Integer> creating = ShardCount.inState(image, ShardEntry.State.CREATING);
+        if (!creating.isEmpty()) {
+            return Decision.waiting("Shards " + creating + " are being created.", true);
+        }
+        int missing = count.missing(image);
+        if (missing == 0) {
+            return Decision.NONE;
+        }
+        String change = Math.abs(missing) + " shard(s) will be " + (missing > 0 ? "added" : "removed");
+        if (obstacle.isPresent()) {
+            return Decision.waiting(change + ", but not while " + obstacle.get() + ".", false);
+        }
+        if (!isStable) {
+            return Decision.waiting(
+                    change + " when no broker has joined or left for " + timing.membership() / 1_000 + " seconds.",
+                    true);
+        }
+        return missing > 0
+                ? Decision.of(count.additions(image, seen.roomBytes().keySet()))
+                : retire(image, seen, -missing);
+    }
+
+    private static List<Action> endRetirements(ClusterImage image) {
+        List<Integer> retiring = ShardCount.inState(image, ShardEntry.State.RETIRING);
+        Set<Integer> pinned = retiring.isEmpty() ? Set.of() : pinned(image);
+        List<Action> actions = new ArrayList<>();
+        for (int shard : retiring) {
+            if (ShardChanges.isEmpty(image, shard)) {
+                actions.add(new Action.RemoveShard(shard));
+            } else if (pinned.contains(shard)) {
+                actions.add(new Action.KeepShard(shard));
+            }
+        }
+        return actions;
+    }
+
+    /** Retires the lightest shards that can be emptied. */
+    private Decision retire(ClusterImage image, Observation seen, int surplus) {
+        Set<Integer> pinned = pinned(image);
+        Load total = seen.total();
+        List<Action> actions = ShardCount.inState(image, ShardEntry.State.ACTIVE).stream()
+                .filter(shard -> !pinned.contains(shard)
+                        && !imbalances.isStuck(shard)
+                        && seen.loads().containsKey(shard))
+                .sorted(Comparator.comparingDouble(shard -> seen.load(shard).shareOf(total)))
+                .limit(surplus)
+                .<Action>map(Action.RetireShard::new)
+                .toList();
+        return actions.isEmpty()
+                ? Decision.waiting(
+                        surplus
+                                + " surplus shard(s) stay, because every shard has partitions that the balancer cannot move.",
+                        false)
+                : Decision.of(actions);
+    }
+
+    /** Returns the shards with a topic that is excluded from balancing. */
+    private static Set<Integer> pinned(ClusterImage image) {
+        return image.topics().all().stream()
+                .filter(topic -> topic.balance() != Balance.ON)
+                .flatMap(topic -> topic.shards().stream())
+                .collect(Collectors.toSet());
+    }
+}
