@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +54,8 @@ public final class CheckpointDownload {
 
     private final ByteBuffer buffer = FileOps.alignedBuffer(CheckpointFile.CHUNK_BYTES);
 
-    /** Immutable files that are complete and durable here, with their checksums. */
-    private final Map<CheckpointFile, int[]> verified = new HashMap<>();
+    /** Immutable files that are complete and durable here, by name. */
+    private final Map<String, Verified> verified = new HashMap<>();
 
     private volatile long totalBytes;
     private volatile long doneBytes;
@@ -103,7 +104,7 @@ public final class CheckpointDownload {
         LOG.info("Downloading {}; {} files are already present", manifest, here.size());
         forgetChanged(source, manifest, here);
         for (CheckpointFile file : manifest.files()) {
-            if (verified.containsKey(file)) {
+            if (isVerified(file)) {
                 count(file.bytes());
                 continue;
             }
@@ -115,7 +116,7 @@ public final class CheckpointDownload {
                 return false;
             }
             if (file.isImmutable()) {
-                verified.put(file, checksums);
+                verified.put(file.name(), Verified.of(file, checksums));
             }
         }
         local(() -> {
@@ -126,18 +127,36 @@ public final class CheckpointDownload {
         return true;
     }
 
+    private record Verified(CheckpointFile file, List<Integer> checksums) {
+        static Verified of(CheckpointFile file, int[] checksums) {
+            return new Verified(file, Arrays.stream(checksums).boxed().toList());
+        }
+
+        /** Whether the chunk is unchanged, although the file may have grown. */
+        boolean has(CheckpointFile now, int chunk, int checksum) {
+            return chunk < checksums.size()
+                    && file.chunkBytes(chunk) == now.chunkBytes(chunk)
+                    && checksums.get(chunk) == checksum;
+        }
+    }
+
+    private boolean isVerified(CheckpointFile file) {
+        Verified earlier = verified.get(file.name());
+        return earlier != null && earlier.file().equals(file);
+    }
+
     /**
-     * Forgets verified files that have grown or are gone. If the source has installed a checkpoint itself, all its files
-     * were replaced under the same names; the largest one serves as a sample.
+     * Forgets verified files that are gone. If the source has installed a checkpoint itself, all its files were replaced
+     * under the same names; the largest one serves as a sample.
      */
     private void forgetChanged(CheckpointSource source, CheckpointManifest manifest, Set<String> here)
             throws IOException {
-        Set<CheckpointFile> listed = Set.copyOf(manifest.files());
-        verified.keySet().removeIf(file -> !listed.contains(file) || !here.contains(file.name()));
-        CheckpointFile sample = verified.keySet().stream()
+        verified.keySet().retainAll(here);
+        CheckpointFile sample = manifest.files().stream()
+                .filter(this::isVerified)
                 .max(Comparator.comparingLong(CheckpointFile::bytes))
                 .orElse(null);
-        if (sample != null && !Arrays.equals(verified.get(sample), source.checksums(sample))) {
+        if (sample != null && !Verified.of(sample, source.checksums(sample)).equals(verified.get(sample.name()))) {
             verified.clear();
         }
     }
@@ -162,8 +181,13 @@ public final class CheckpointDownload {
 
     private boolean copy(CheckpointSource source, CheckpointFile file, int[] checksums, boolean isHere)
             throws IOException {
+        Verified earlier = verified.remove(file.name());
         try (IncomingFile target = IncomingFile.open(fileOps, incoming.path(file), file, isHere, buffer)) {
             for (int chunk = 0; chunk < checksums.length; chunk++) {
+                if (earlier != null && earlier.has(file, chunk, checksums[chunk])) {
+                    count(file.chunkBytes(chunk));
+                    continue;
+                }
                 if (!pace.take(file.chunkBytes(chunk))) {
                     return false;
                 }

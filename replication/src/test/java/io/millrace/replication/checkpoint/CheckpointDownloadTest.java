@@ -14,6 +14,7 @@ import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -200,11 +201,12 @@ class CheckpointDownloadTest {
         CheckpointDownload download = download(bytes -> taken.addAndGet(bytes) > 0);
         download.run(source);
         taken.set(0);
+        source.files.computeIfPresent("log/0000000001.seg", (name, bytes) -> Arrays.copyOf(bytes, bytes.length + 99));
         moveOn(3);
 
         assertThat(download.run(source)).isTrue();
 
-        assertThat(taken).hasValue(6_000 + source.bytes("index/CURRENT").length);
+        assertThat(taken).hasValue(6_000 + 100 + source.bytes("index/CURRENT").length);
         assertThat(download.doneBytes()).isEqualTo(total());
         assertComplete();
     }
