@@ -22,9 +22,9 @@ def apply_secret(namespace: str, file: str) -> None:
 
 
 def helm(namespace: str, release: str, chart: str, options: list[str], is_upgrade: bool) -> None:
-    """An upgrade replaces the pods from the last to the first, each when the one before is ready."""
+    """An upgrade replaces the pods from the last to the first, each when the one before is ready. Deleted pods keep their volumes."""
     earlier = STATE / namespace / f"{release}.release"
-    values, template = load(earlier) if is_upgrade else ([], None)
+    values, template, running = load(earlier) if is_upgrade else ([], None, [])
     values = values if "--reset-then-reuse-values" in options else []
     values += [word for word in options if word not in ("--wait", "--reset-then-reuse-values")]
     rendered = run("helm", "template", "-n", namespace, release, chart, *values, *["--is-upgrade"] * is_upgrade)
@@ -35,18 +35,22 @@ def helm(namespace: str, release: str, chart: str, options: list[str], is_upgrad
     # With the policy Parallel, some releases of Kubernetes do not wait for minReadySeconds either.
     check("the StatefulSet", spec, "serviceName replicas podManagementPolicy=Parallel updateStrategy.type=RollingUpdate template.spec"
           " volumeClaimTemplates.metadata.name", "minReadySeconds selector template.metadata volumeClaimTemplates.metadata volumeClaimTemplates.spec")
-    save(earlier, (values, spec["template"]))
     services = {each["metadata"]["name"]: each["spec"] for each in objects if each["kind"] == "Service"}
     check("a Service", list(services.values()), "clusterIP=None publishNotReadyAddresses=True", "selector ports")
     if not services[spec["serviceName"]].get("publishNotReadyAddresses"):
         raise Failure("the stand-in resolves the names of pods that are not ready, so it needs publishNotReadyAddresses")
     names = [f"{stateful_set['metadata']['name']}-{index}" for index in reversed(range(spec["replicas"]))]
-    for name in names if spec["template"] != template else []:
-        if is_upgrade:
+    save(earlier, (values, spec["template"], names))
+    for name in set(running) - set(names):
+        find(name).stop()
+    for name in names:
+        if name in running and spec["template"] == template:
+            continue
+        if name in running:
             find(name).stop()
         process = pod(namespace, name, spec)
         process.start(f"{name}.{spec['serviceName']}.{namespace}.svc", *(f"{service}.{namespace}.svc" for service in services))
-        if is_upgrade:
+        if name in running:
             process.await_ready()
     for name in names if "--wait" in options else []:
         find(name).await_ready()

@@ -6,7 +6,7 @@
 #   integration-tests/show/containers.sh --archive FILE
 #   integration-tests/show/containers.sh --only LIST      these points alone, such as 1,4
 #
-# Runs for about eight minutes on two cores. Needs root on Debian, helm, docker-compose, socat, curl, ip, and Python 3.10 with PyYAML.
+# Runs for about twelve minutes on two cores. Needs root on Debian, helm, docker-compose, socat, curl, ip, and Python 3.10 with PyYAML.
 # Everything runs in namespaces of this script, which have no route to any other host.
 #
 # Ends with exit code 0 only where every point held.
@@ -176,6 +176,24 @@ chart_steps() {
   pods_refuse
 }
 
+has_shards() { # COUNT: waits until a healthy cluster has so many data shards
+  local end=$((SECONDS + 600))
+  until millrace cluster status > status.txt && [ "$(grep -cE '^ *[0-9]+ +data ' status.txt)" = "$1" ]; do
+    [ $SECONDS -lt $end ] || { cat status.txt; return 1; }
+    sleep 5
+  done
+}
+chart_scales() {
+  as_pod
+  echo "settings: {storage.shards: 1, cluster.balance-delay: 10s, cluster.balance-disk-percent: 100}" > values.yaml
+  image && follow "$(block Kubernetes 1 | sed '/^helm/s/$/ -f values.yaml/')" && follow "$(block Kubernetes 2)" || return
+  millrace topic create steps --partitions 12 > /dev/null || return
+  under_load "$(block Scale 1; echo has_shards 4; block Scale 2; echo has_shards 3; block Scale 3; echo has_shards 4)" || return
+  [ "$(millrace consume steps --from start --quiet | sort)" = "$(sort sent.txt)" ]
+  verdict $? "each of the $(wc -l < sent.txt) records is stored once"
+  follow "millrace verify --deep"
+}
+
 on_machine() { sed -E 's/^sudo -u ([a-z]+)/setpriv --reuid=\1 --regid=\1 --clear-groups --reset-env/; /^systemctl/!s/^/standin machine /'; }
 machine() { # SETTING...: installs the package on a new machine, whose address is then ADDRESS
   ADDRESS="$(standin install "$PROJECT/deploy" "$ARCHIVE")" || return
@@ -227,6 +245,7 @@ point 8 "The systemd unit, secured" unit_secured
 point 9 "The systemd unit, open" unit_open
 point 10 "Values of the chart with which no broker would start" chart_values
 point 11 "The stand-in notices faults" notices_faults
+point 12 "The chart scales up, down and up again" chart_scales
 
 title "Result"
 verdict $FAILED "the image, the compose file, the chart and the unit"
