@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -67,7 +68,7 @@ public final class ForkedCluster implements AutoCloseable {
 
     private final Set<Integer> paused = new TreeSet<>();
     private final MillraceClient client;
-    private final String seeds;
+    private String seeds = "";
 
     /**
      * @param capacity brokers that there is room for; the first {@code count} are the seeds
@@ -92,7 +93,7 @@ public final class ForkedCluster implements AutoCloseable {
         if (lib != null) {
             IntStream.rangeClosed(1, capacity).forEach(id -> builds.put(id, Installation.launcher(lib)));
         }
-        this.brokerOptions = brokerOptions;
+        this.brokerOptions = new ArrayList<>(brokerOptions);
         if (faulty) {
             FaultyMachine.library(directory)
                     .ifPresent(library -> IntStream.rangeClosed(1, capacity)
@@ -100,7 +101,7 @@ public final class ForkedCluster implements AutoCloseable {
         }
         // A broker accepts the token of its first administrator only from its own machine.
         this.network = login == null ? Network.of(capacity) : new LoopbackNetwork();
-        List<String> seedList = new ArrayList<>();
+
         for (int id = 1; id <= capacity; id++) {
             ports.add(
                     network.hasFaults()
@@ -108,11 +109,8 @@ public final class ForkedCluster implements AutoCloseable {
                             : FreePorts.take(PORTS).stream()
                                     .mapToInt(Integer::intValue)
                                     .toArray());
-            if (id <= count) {
-                seedList.add(network.host(id) + ":" + ports.get(id - 1)[2]);
-            }
         }
-        this.seeds = String.join(",", seedList);
+        useSeeds(count);
         ClientConfig.Builder config =
                 ClientConfig.builder().bootstrap(bootstrap()).requestTimeout(Duration.ofSeconds(5));
         this.client = Millrace.connect((login == null ? config : login.apply(config)).build());
@@ -166,6 +164,28 @@ public final class ForkedCluster implements AutoCloseable {
     /** As {@link #start}, with one broker that runs under a command, such as a tracer. */
     public static ForkedCluster startWithOneUnder(Path directory, int count, int id, List<String> command) {
         return new ForkedCluster(directory, count, count, false, null, false, null, Map.of(id, command), List.of());
+    }
+
+    /**
+     * Returns a cluster on loopback in which no broker runs yet. One that {@link #join joins} before {@link #useSeeds} is
+     * standalone.
+     *
+     * @param login configures {@link #admin}
+     */
+    public static ForkedCluster empty(Path directory, int capacity, UnaryOperator<ClientConfig.Builder> login) {
+        return new ForkedCluster(directory, 0, capacity, false, null, false, login, Map.of(), List.of());
+    }
+
+    /** Brokers that start from now on have the first {@code count} brokers as their seeds. */
+    public void useSeeds(int count) {
+        seeds = IntStream.rangeClosed(1, count)
+                .mapToObj(id -> network.host(id) + ":" + ports.get(id - 1)[2])
+                .collect(Collectors.joining(","));
+    }
+
+    /** Brokers that start from now on also have these settings, each as key=value. */
+    public void configure(String... settings) {
+        Stream.of(settings).forEach(setting -> brokerOptions.add("--set=" + setting));
     }
 
     /** From its next start on a broker has the jars of another build; null: those under test. */

@@ -1,0 +1,239 @@
+package io.millrace.it.grow;
+
+import static io.millrace.it.grow.OperatedCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.client.MillraceException;
+import io.millrace.client.PartitionDescription;
+import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.load.Workload;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clusters grow under load. {@code -Dmillrace.other-lib=FOLDER} names the jars of the last release. */
+@Timeout(2400)
+@EnabledIfSystemProperty(named = "millrace.scale", matches = "full")
+final class GrowthIT {
+    private static final String RELEASED = "millrace.other-lib";
+    private static final String STANDALONE = "From a standalone broker to three";
+    private static final String REPLICAS = "Change the number of replicas";
+    private static final int PARTITIONS = 12;
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
+
+    private static Path released() {
+        return Path.of(System.getProperty(RELEASED));
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = RELEASED, matches = ".+")
+    void aReleasedStandaloneBrokerGrowsAndShrinksAsThePageSays() throws IOException {
+        try (OperatedCluster cluster = new OperatedCluster(directory, 5)) {
+            ForkedCluster brokers = cluster.brokers;
+            writeWithTheRelease(cluster);
+            becomeThree(cluster);
+            try (Workload load = cluster.startLoad(PARTITIONS, 200, 10_000)) {
+                cluster.follow(STANDALONE, 2);
+                brokers.kill(1);
+                brokers.wipe(1);
+                assertNothingIsMissing(cluster);
+                cluster.installCertificate(1);
+                brokers.restart(1);
+                cluster.awaitShards(3, 3);
+
+                assertThat(shardsOfLoad(brokers)).containsOnly(1);
+                assertThat(cluster.attempt("", "cluster status").out()).contains("topic alter --all --balance on");
+                cluster.follow(STANDALONE, 3);
+                Awaitility.await("partitions move")
+                        .atMost(LONG)
+                        .pollInterval(Duration.ofSeconds(1))
+                        .ignoreExceptionsInstanceOf(MillraceException.class)
+                        .until(() -> shardsOfLoad(brokers).size() > 1);
+
+                becomeFiveAndLoseTwo(cluster, load);
+                removeOneAndAddItAgain(cluster);
+                assertNothingIsMissing(cluster);
+                assertThat(cluster.run("consume letters --group readers")).containsExactly("c");
+                cluster.verify(load);
+            }
+        }
+    }
+
+    private static void writeWithTheRelease(OperatedCluster cluster) {
+        cluster.brokers.install(1, released());
+        cluster.brokers.join();
+        cluster.createUser();
+        cluster.run("topic create load --partitions " + PARTITIONS);
+        cluster.run("topic create letters --partitions 1");
+        cluster.run("queue create jobs --topic letters");
+        assertThat(cluster.attempt("a\nb\nc\n", "produce letters - --format lines")
+                        .exitCode())
+                .isZero();
+        assertThat(cluster.run("consume letters --group readers --max 2")).containsExactly("a", "b");
+        cluster.run("work jobs --exec true --max 1");
+        cluster.brokers.stop(1);
+        cluster.brokers.install(1, null);
+    }
+
+    private static void assertNothingIsMissing(OperatedCluster cluster) {
+        assertThat(cluster.run("consume letters --from start")).containsExactly("a", "b", "c");
+        assertThat(cluster.brokers.admin().positions("readers", "letters"))
+                .singleElement()
+                .matches(one -> one.position() == 2);
+        assertThat(cluster.run("queue browse jobs"))
+                .as("a heading and two messages")
+                .hasSize(3);
+    }
+
+    private static void becomeThree(OperatedCluster cluster) throws IOException {
+        ForkedCluster brokers = cluster.brokers;
+        brokers.configure("cluster.balance-delay=10s", "cluster.balance-disk-percent=100");
+        brokers.useSeeds(3);
+        brokers.restart(1);
+        assertThat(brokers.awaitEnd(1, LONG)).isEqualTo(5);
+        assertThat(brokers.logTail(1)).contains("millrace cluster finalize");
+
+        brokers.useSeeds(0);
+        brokers.restart(1);
+        brokers.awaitHealthy();
+        cluster.follow(STANDALONE, 1);
+        brokers.stop(1);
+        brokers.useSeeds(3);
+        brokers.restart(1);
+        brokers.join();
+        brokers.join();
+        brokers.awaitHealthy();
+    }
+
+    private static Set<Integer> shardsOfLoad(ForkedCluster brokers) {
+        return brokers.admin().describeTopic("load").partitions().stream()
+                .map(PartitionDescription::shard)
+                .collect(Collectors.toSet());
+    }
+
+    private static void becomeFiveAndLoseTwo(OperatedCluster cluster, Workload load) throws IOException {
+        ForkedCluster brokers = cluster.brokers;
+        assertThat(cluster.attempt("", "cluster replication 5").err()).contains("Start more brokers");
+        brokers.join();
+        brokers.join();
+        brokers.awaitHealthy();
+        cluster.follow("Add brokers", 1);
+        cluster.follow(REPLICAS, 1);
+        cluster.awaitShards(5, 5);
+
+        brokers.kill(1);
+        brokers.kill(2);
+        load.awaitProgress(LONG);
+        assertNothingIsMissing(cluster);
+        brokers.repair();
+        cluster.awaitShards(5, 5);
+    }
+
+    private static void removeOneAndAddItAgain(OperatedCluster cluster) throws IOException {
+        cluster.follow(REPLICAS, 2);
+        cluster.follow("Remove brokers", 1);
+        assertThat(cluster.brokers.awaitEnd(5, LONG)).isEqualTo(5);
+        cluster.awaitShards(4, 3);
+        cluster.follow("Add a removed broker again", 1);
+        cluster.brokers.restart(5);
+        cluster.awaitShards(5, 3);
+    }
+
+    /** Many small batches fill the segments of the Raft log, so that it is purged during the copy. */
+    @Test
+    void aShardOfTwentyTimesTheRetainedBytesGetsReplicasUnderWrites() throws IOException {
+        long retained = 8 << 20;
+        try (OperatedCluster cluster = new OperatedCluster(directory, 3)) {
+            ForkedCluster brokers = cluster.brokers;
+            brokers.configure("cluster.retained-bytes=" + retained, "cluster.copy-rate=4MiB");
+            brokers.useSeeds(1);
+            brokers.join();
+            cluster.createUser();
+            cluster.run("cluster balance off");
+            cluster.run("topic create load --partitions 200");
+            try (Workload load = cluster.startLoad(200, 2_000, 1_000)) {
+                Awaitility.await("the shard is large")
+                        .atMost(LONG)
+                        .pollInterval(Duration.ofSeconds(1))
+                        .until(() -> stored(brokers) > 20 * retained
+                                && brokers.metrics(1).sum("millrace_shard_first_index") > 0);
+                brokers.join();
+                brokers.join();
+                cluster.awaitShards(1, 3);
+
+                for (int id : List.of(2, 3)) {
+                    double read = brokers.metrics(id).sum("millrace_copies_read_bytes_total");
+                    System.out.printf(
+                            "scale: broker %d transferred %.0f MB for a shard of %.0f MB%n",
+                            id, read / 1e6, stored(brokers) / 1e6);
+                    assertThat(read).isBetween(20.0 * retained, 1.3 * stored(brokers));
+                    assertThat(brokers.log(id)).content().contains("during the last pass");
+                }
+                cluster.verify(load);
+            }
+        }
+    }
+
+    private static double stored(ForkedCluster brokers) {
+        return brokers.metrics(1).sum("millrace_shard_appended_bytes_total");
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = RELEASED, matches = ".+")
+    void untilTheUpgradeIsFinalizedNothingNewIsWritten() throws IOException {
+        try (OperatedCluster cluster = new OperatedCluster(directory, 4)) {
+            ForkedCluster brokers = cluster.brokers;
+            brokers.useSeeds(3);
+            for (int id = 1; id <= 3; id++) {
+                brokers.install(id, released());
+                brokers.join();
+            }
+            cluster.createUser();
+            brokers.awaitHealthy();
+            cluster.run("topic create load --partitions " + PARTITIONS);
+            cluster.run("topic create other --beside load --partitions " + PARTITIONS);
+            try (Workload load = cluster.startLoad(PARTITIONS, 200, 10_000)) {
+                roll(cluster, null);
+                brokers.join();
+                brokers.awaitHealthy();
+                cluster.run("cluster remove 4");
+                for (String command : List.of(
+                        "cluster add 4",
+                        "cluster replication 5",
+                        "cluster balance off",
+                        "cluster balance on",
+                        "topic move load --to-shard 1",
+                        "topic alter load --balance on",
+                        "topic alter --all --balance on",
+                        "topic alter other --beside load")) {
+                    assertThat(cluster.attempt("", command).err())
+                            .as(command)
+                            .contains("UNSUPPORTED_VERSION", "cluster finalize");
+                }
+                roll(cluster, released());
+                cluster.verify(load);
+            }
+        }
+    }
+
+    private static void roll(OperatedCluster cluster, @Nullable Path lib) {
+        for (int id = 1; id <= 3; id++) {
+            cluster.brokers.stop(id);
+            cluster.brokers.install(id, lib);
+            cluster.brokers.restart(id);
+            cluster.awaitShards(3, 3);
+        }
+    }
+}
