@@ -16,7 +16,9 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -138,12 +140,10 @@ final class RevokedMemberTest {
             secured.access()
                     .addRules(List.of(
                             SecuredKafka.rule("sam", Access.Operation.DESCRIBE, Access.Kind.TOPIC, group.name)));
-            assertThatThrownBy(() -> ShareClients.poll(group.consumer(sam)))
-                    .isInstanceOf(GroupAuthorizationException.class);
+            assertRefused(group.consumer(sam), GroupAuthorizationException.class);
             secured.access()
                     .addRules(List.of(SecuredKafka.rule("sam", Access.Operation.READ, Access.Kind.GROUP, group.name)));
-            assertThatThrownBy(() -> ShareClients.poll(group.consumer(sam)))
-                    .isInstanceOf(TopicAuthorizationException.class);
+            assertRefused(group.consumer(sam), TopicAuthorizationException.class);
             assertThatThrownBy(() -> limited.describeConfigs(
                                     List.of(new ConfigResource(ConfigResource.Type.GROUP, group.name)))
                             .all()
@@ -155,7 +155,17 @@ final class RevokedMemberTest {
             var consumer = group.consumer(sam);
             ShareClients.take(consumer, 1, AcknowledgeType.ACCEPT);
             secured.access().removeRules(read);
-            assertThatThrownBy(() -> ShareClients.poll(consumer)).isInstanceOf(TopicAuthorizationException.class);
+            assertRefused(consumer, TopicAuthorizationException.class);
+        }
+    }
+
+    /** Also closes the consumer, which would otherwise join and acquire records once it has the right. */
+    private static void assertRefused(KafkaShareConsumer<String, String> consumer, Class<?> error) {
+        assertThatThrownBy(() -> ShareClients.poll(consumer)).isInstanceOf(error);
+        try {
+            consumer.close(Duration.ZERO);
+        } catch (KafkaException e) {
+            // The client reports further refusals that it has received meanwhile.
         }
     }
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.Lists;
 import io.millrace.record.ReservedHeaders;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -107,9 +108,11 @@ final class ShareClients implements AutoCloseable {
 
     /** Returns the next records, without acknowledging them. */
     static List<ConsumerRecord<String, String>> poll(KafkaShareConsumer<String, String> consumer) {
-        var records = consumer.poll(PATIENCE);
-        assertThat(records).isNotEmpty();
-        return Lists.newArrayList(records);
+        // Within one long poll, the client may not notice what its background thread has received.
+        return await().atMost(PATIENCE)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> Lists.newArrayList(consumer.poll(Duration.ofMillis(100))), records -> !records.isEmpty());
     }
 
     static void commit(
