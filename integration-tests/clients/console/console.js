@@ -197,6 +197,19 @@ async function byKeyboard(browser) {
   await context.close();
 }
 
+async function transactionAbort(browser) {
+  const id = { transactionalId: 'billing-1' };
+  const { producer } = await call('TransactionService/InitTransactions', { ...id, timeoutMillis: 600000 });
+  await call('TransactionService/WriteTransaction', { ...id, producer });
+  const { page, context } = await open(browser, 'light');
+  await go(page, '#/transactions');
+  await page.getByRole('button', { name: 'Abort' }).click();
+  await page.getByRole('button', { name: 'Yes' }).click();
+  await page.getByText('No open transactions.').waitFor();
+  assert.equal((await call('TransactionService/DescribeTransaction', id)).transaction.state, 'COMPLETE_ABORT');
+  await context.close();
+}
+
 async function queueWork(browser) {
   const { page, context } = await open(browser, 'light');
   await go(page, '#/queue/emails');
@@ -308,6 +321,7 @@ async function everything(browser) {
   await fill();
   await byKeyboard(browser);
   await queueWork(browser);
+  await transactionAbort(browser);
   await deadMessages(browser);
   await groupWork(browser);
   await namespaces(browser);

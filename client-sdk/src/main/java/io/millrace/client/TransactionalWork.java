@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.error.FaultException;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.time.Time;
@@ -90,8 +91,11 @@ final class TransactionalWork implements QueueBatchHandler {
                 && switch (known.code()) {
                     case LEASE_EXPIRED -> true;
                     case UNKNOWN_OUTCOME -> known.resource().equals(session.resource());
-                    case TRANSACTION_ABORTED -> tookNanos < timeout.toNanos();
+                    case TRANSACTION_ABORTED -> tookNanos < timeout.toNanos() || !isAbortedByBroker(known);
                     default -> false;
                 };
     }
+
+/** Returns false if the client gave up because the coordinator was unavailable. */
+private static boolean isAbortedByBroker(MillraceException aborted) { return aborted.getCause() instanceof FaultException cause && cause.fault().code() == ErrorCode.TRANSACTION_ABORTED; }
 }

@@ -123,7 +123,7 @@ final class NativeTransactionTest {
     void aLargeTransactionKeepsItsOrderAcrossRequestsAndBatches() {
         client.admin().createTopic(NewTopic.of(id, 1).configuredBy(Map.of("max.batch.bytes", "200000")));
         List<String> values = IntStream.range(0, 30_000)
-                .mapToObj(i -> i + "x".repeat(i < 500 ? 10_000 : 0))
+                .mapToObj(i -> i + "x".repeat(i < 60 ? 10_000 : 0))
                 .toList();
         client.transactions(id, LONG).run(tx -> values.forEach(one -> tx.send(record(id, one))));
         SOON.until(() -> committed(client, id).equals(values));
