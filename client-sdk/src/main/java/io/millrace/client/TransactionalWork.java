@@ -1,8 +1,8 @@
 package io.millrace.client;
 
-import io.millrace.error.FaultException;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.time.Time;
 import io.millrace.v1.TransactionAck;
 import java.time.Duration;
@@ -96,6 +96,9 @@ final class TransactionalWork implements QueueBatchHandler {
                 };
     }
 
-/** Returns false if the client gave up because the coordinator was unavailable. */
-private static boolean isAbortedByBroker(MillraceException aborted) { return aborted.getCause() instanceof FaultException cause && cause.fault().code() == ErrorCode.TRANSACTION_ABORTED; }
+    /** Returns false if the client gave up because the coordinator was unavailable. */
+    private static boolean isAbortedByBroker(MillraceException aborted) {
+        return aborted.getCause() instanceof FaultException cause
+                && cause.fault().code() == ErrorCode.TRANSACTION_ABORTED;
+    }
 }

@@ -3,6 +3,7 @@ package io.millrace.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.client.transport.TransactionCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -67,6 +68,11 @@ class TransactionSessionTest {
         assertThatThrownBy(() -> write(true, LOST, Fault.of(ErrorCode.PRODUCER_FENCED, "", "")))
                 .isInstanceOf(IndeterminateException.class);
         assertThatThrownBy(session::reset).isInstanceOf(FencedException.class);
+    }
+
+    @Test
+    void aSlowInitIsNotOvertakenByASecondOne() {
+        assertThat(TransactionCalls.INIT.isRepeatable()).isFalse();
     }
 
     @Test

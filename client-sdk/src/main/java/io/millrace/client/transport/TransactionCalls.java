@@ -16,8 +16,10 @@ import io.millrace.v1.WriteTransactionResponse;
 
 /** The calls for transactions. */
 public final class TransactionCalls {
+    /** An abandoned attempt could arrive after the next one, and fence its producer. */
     public static final Unary<InitTransactionsRequest, InitTransactionsResponse> INIT =
-            Unary.repeatable(TransactionServiceGrpc.getInitTransactionsMethod());
+            Unary.once(TransactionServiceGrpc.getInitTransactionsMethod());
+
     public static final Unary<WriteTransactionRequest, WriteTransactionResponse> WRITE =
             Unary.once(TransactionServiceGrpc.getWriteTransactionMethod());
     public static final Unary<EndTransactionRequest, EndTransactionResponse> END =
