@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.testing.FullStage;
@@ -30,7 +31,6 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
-import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.record.TimestampType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -64,18 +64,20 @@ class ShareGroupClientTest {
     @Test
     void consumersShareThePartitionsAndEachRecordArrivesOnce() throws Exception {
         try (var group = new ShareClients(broker.clientConfig(), 2)) {
+            group.set("share.record.lock.duration.ms", "600000");
             group.send(400);
             var first = group.consumer();
             var held = poll(first);
-            var others = take(group.consumer(), 400 - held.size(), ACCEPT);
-            assertThat(group.lag()).isEqualTo(held.size());
+            var second = group.consumer();
+            var others = take(second, 100, ACCEPT);
+            assertThat(group.lag()).isEqualTo(400L - others.size());
             var described = broker.broker()
                     .groups()
                     .describeGroup(DescribeGroupRequest.newBuilder()
                             .setGroup(group.name)
                             .build());
             assertThat(described.getGroup().getProtocol()).isEqualTo("share");
-            assertThat(described.getLagRecords()).isEqualTo(held.size());
+            assertThat(described.getLagRecords()).isEqualTo(400L - others.size());
             assertThat(described.getMembersList()).hasSize(2).allMatch(member -> member.getPartitions() == 2);
             assertThat(group.admin.listGroups().all().get())
                     .filteredOn(one -> one.groupId().equals(group.name))
@@ -86,6 +88,16 @@ class ShareGroupClientTest {
                     });
 
             commit(first, held, ACCEPT);
+            // Either consumer may have fetched records ahead.
+            await().atMost(PATIENCE).pollInSameThread().until(() -> {
+                for (var consumer : List.of(first, second)) {
+                    var some = Lists.newArrayList(consumer.poll(Duration.ofMillis(50)));
+                    if (others.addAll(some)) {
+                        commit(consumer, some, ACCEPT);
+                    }
+                }
+                return held.size() + others.size() >= 400;
+            });
             assertThat(Iterables.concat(held, others))
                     .hasSize(400)
                     .allSatisfy(one -> {
@@ -128,25 +140,13 @@ class ShareGroupClientTest {
 
     @Test
     @FullStage
-    void aLockCanBeRenewedAndOtherwiseExpires() throws Exception {
+    void aLockCanBeRenewed() throws Exception {
         try (var group = new ShareClients(broker.clientConfig(), 1)) {
             group.send(1);
             var slow = group.consumer();
             take(slow, 1, RENEW);
             assertThat(take(slow, 1, ACCEPT).get(0).deliveryCount()).contains((short) 1);
             assertThat(slow.acquisitionLockTimeoutMs()).contains(30_000);
-
-            group.set("share.delivery.count.limit", "100");
-            group.set("share.record.lock.duration.ms", "1000");
-            assertThat(queuesOf(group).get(0).queue().settings().leaseMillis()).isEqualTo(1_000);
-            group.send(1);
-            var late = poll(slow).get(0);
-            assertThat(poll(group.consumer()).get(0).deliveryCount().orElseThrow())
-                    .isGreaterThan((short) 1);
-            slow.acknowledge(late);
-            assertThat(slow.commitSync().values())
-                    .singleElement()
-                    .satisfies(error -> assertThat(error).containsInstanceOf(InvalidRecordStateException.class));
         }
     }
 

@@ -128,6 +128,25 @@ class ShareRequestsTest {
         }
     }
 
+    @Test
+    @FullStage
+    void anExpiredLockPassesItsRecordToAnotherSession() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 1);
+                var slow = new GroupConnection(broker);
+                var next = new GroupConnection(broker)) {
+            group.send(1);
+            group.reset(0, 0);
+            group.set("share.record.lock.duration.ms", "1000");
+            assertThat(((ShareFetchResponseData) slow.ask(2, request(group, 0, 0))).acquisitionLockTimeoutMs())
+                    .isEqualTo(1_000);
+            assertThat(partition(next, request(group, 0, 0)).acquiredRecords())
+                    .singleElement()
+                    .matches(one -> one.deliveryCount() > 1);
+            assertThat(partition(slow, request(group, 1, 0, batch(0, 0, 1))).acknowledgeErrorCode())
+                    .isEqualTo(Errors.INVALID_RECORD_STATE.code());
+        }
+    }
+
     private static ShareFetchResponseData.AcquiredRecords acquired(long first, long last, int count) {
         return new ShareFetchResponseData.AcquiredRecords()
                 .setFirstOffset(first)
