@@ -89,9 +89,13 @@ final class Invariants {
         damaged.add(open.id());
     }
 
+    /** A copy must add up, unless a cancellation has lifted the fence under the last pass. */
     void checkRefusal(Reassignment open, Fault fault) {
+        boolean isLifted =
+                fenceTerms.containsKey(open.id()) && row(open.source()).hasEnded(open.id());
         require(
                 fault.code() != ErrorCode.INVALID_REQUEST
+                        || isLifted
                         || damaged.contains(open.id())
                         || open.partitions().stream().anyMatch(cluster::isDeleted),
                 fault.message());
