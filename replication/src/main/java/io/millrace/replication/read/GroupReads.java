@@ -13,6 +13,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.reassignment.Fences;
+import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.GroupRow;
 import io.millrace.replication.state.row.GroupSettingsRow;
 import io.millrace.replication.state.row.InstanceRow;
@@ -104,7 +105,7 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
         return list(rows -> {
             List<Integer> handles = PositionRow.partitionsOf(rows, group);
             List<@Nullable Partition> stored = PartitionRow.getAll(rows, handles);
-            if (stored.contains(null) && ReassignmentRow.get(rows).isInCutover()) {
+            if (mayMissPositions(rows, stored.contains(null))) {
                 throw fenced();
             }
             List<@Nullable Position> positions = PositionRow.getAll(rows, handles, group);
@@ -118,6 +119,15 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
             }
             return standings;
         });
+    }
+
+    /** The target of a cutover may serve already, and have positions of which the source knows nothing. */
+    private static boolean mayMissPositions(Rows rows, boolean hasFencedPosition) {
+        ReassignmentRow state = ReassignmentRow.get(rows);
+        return state.isInCutover()
+                && (state.isTarget()
+                        ? hasFencedPosition
+                        : !FencedRow.first(rows, 1).isEmpty());
     }
 
     private GroupStanding standing(Rows rows, Partition partition, Position position) {

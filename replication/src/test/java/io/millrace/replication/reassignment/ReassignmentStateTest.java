@@ -3,6 +3,7 @@ package io.millrace.replication.reassignment;
 import static io.millrace.replication.ShardRig.P0;
 import static io.millrace.replication.ShardRig.faultOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.millrace.error.ErrorCode;
@@ -196,6 +197,17 @@ class ReassignmentStateTest {
                     .isEqualTo(1);
             assertThat(state.progress().copiedBytes() / 1_000).isEqualTo(3);
         }
+    }
+
+    @Test
+    void aSourceThatAwaitsTheOutcomeDoesNotDenyAPositionOfTheTarget() {
+        UUID group = new UUID(3, 4);
+        run(List.of(P0), action -> {});
+        target.execute(new EndReassignment(ID, true, 9, 100));
+        target.execute(new InitPosition(1, group, 0));
+        assertThat(target.shard.groups().standings(group)).hasSize(1);
+        assertThatThrownBy(() -> source.shard.groups().standings(group))
+                .hasMessageContaining("moving to another shard");
     }
 
     @Test
