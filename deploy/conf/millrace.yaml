@@ -71,7 +71,8 @@ data-directory: /var/lib/millrace
 #cluster.retained-bytes: 2GiB
 
 # Maximum total rate, in bytes per second, at which this broker copies shards from other brokers. Data that a
-# copy reuses from the local disk also counts towards the limit.
+# copy reuses from the local disk also counts towards the limit. The same limit applies separately to the
+# partitions that it moves to other shards.
 #cluster.copy-rate: 64MiB
 
 # How long the load of the shards must be uneven before the balancer moves partitions. Its other waits are

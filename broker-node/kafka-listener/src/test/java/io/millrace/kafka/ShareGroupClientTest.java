@@ -15,6 +15,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.DescribeGroupRequest;
@@ -128,7 +129,7 @@ class ShareGroupClientTest {
             assertThat(take(consumer, 1, REJECT))
                     .extracting(ConsumerRecord::offset)
                     .containsExactly(1L);
-            assertThat(queues().standings(queuesOf(group).get(0))
+            assertThat(queues().standings(queuesOf(group).get(0), Numbers.ALL)
                             .get(0)
                             .mark()
                             .counts()

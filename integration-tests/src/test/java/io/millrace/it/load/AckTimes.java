@@ -14,6 +14,12 @@ public final class AckTimes {
         Arrays.fill(counts, 0);
     }
 
+    /** Adds the times to a total that only the calling thread uses, and forgets them here. */
+    public synchronized void drainTo(AckTimes total) {
+        Arrays.setAll(total.counts, i -> total.counts[i] + counts[i]);
+        begin();
+    }
+
     synchronized void acknowledged(long sentNanos) {
         double micros = Math.max(1, (System.nanoTime() - sentNanos) / 1e3);
         counts[Math.min(counts.length - 1, (int) (Math.log(micros) / Math.log(STEP)))]++;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.it.check.History;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -27,6 +29,8 @@ public final class KafkaWorkload implements AutoCloseable {
     /** Each is named after its protocol. */
     public static final List<String> GROUPS = List.of("classic", "consumer");
 
+    public static final String SHARE_GROUP = "share";
+
     private static final int PRODUCER = 1_000;
 
     private final String bootstrap;
@@ -41,6 +45,7 @@ public final class KafkaWorkload implements AutoCloseable {
         this.history = history;
         clients.add(Meanwhile.run("kafka-producer", this::produce));
         GROUPS.forEach(group -> clients.add(Meanwhile.run("kafka-" + group, goesOn -> consume(group, goesOn))));
+        clients.add(Meanwhile.run("kafka-share", this::share));
     }
 
     private void produce(BooleanSupplier goesOn) {
@@ -93,6 +98,23 @@ public final class KafkaWorkload implements AutoCloseable {
                 }
             }
             assertThat(generations).as("generations of group " + group).hasSize(1);
+        }
+    }
+
+    /** A record whose acknowledgement meets a change of leader may come again, but none may be missing. */
+    private void share(BooleanSupplier goesOn) {
+        try (var consumer = new KafkaShareConsumer<>(
+                Map.of("bootstrap.servers", bootstrap, "group.id", SHARE_GROUP),
+                new ByteArrayDeserializer(),
+                new ByteArrayDeserializer())) {
+            consumer.subscribe(List.of(partition.topic()));
+            BitSet seen = new BitSet();
+            while (goesOn.getAsBoolean()) {
+                consumer.poll(Duration.ofMillis(100)).records(partition).forEach(one -> seen.set((int) one.offset()));
+                if (!seen.isEmpty()) {
+                    reached.put(SHARE_GROUP, (long) seen.nextClearBit(seen.nextSetBit(0)));
+                }
+            }
         }
     }
 

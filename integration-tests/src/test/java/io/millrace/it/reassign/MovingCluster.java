@@ -34,7 +34,7 @@ import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three brokers in this process, with six shards and all listeners, whose partitions move only when a test says so. A
+ * Three brokers in this process, with all listeners, whose partitions move only when a test says so. A
  * {@link Workload} runs on the topic {@value #LOAD}. {@code -Dmillrace.scale=full} selects the full sizes of the tests.
  */
 final class MovingCluster implements AutoCloseable {
@@ -47,7 +47,7 @@ final class MovingCluster implements AutoCloseable {
     final Workload load;
 
     MovingCluster(Path directory, String... settings) {
-        String[] own = {"storage.shards=2", "kafka.port=0", "amqp.port=0", "amqp.management-port=-1"};
+        String[] own = {"kafka.port=0", "amqp.port=0", "amqp.management-port=-1"};
         cluster = TestCluster.start(directory, 3, TestBroker.concat(own, settings));
         mover = new Reassigner(cluster.broker(1));
         client = Millrace.connect(bootstrap());

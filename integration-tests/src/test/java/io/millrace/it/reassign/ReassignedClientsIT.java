@@ -52,7 +52,8 @@ class ReassignedClientsIT {
                         .until(() -> LongStream.rangeClosed(0, end).allMatch(handled::contains));
                 return describe(brokers).leaderEpoch();
             };
-            List<String> groups = Stream.concat(KafkaWorkload.GROUPS.stream(), Stream.of(MEMBERS, LOAD))
+            List<String> groups = Stream.concat(
+                            KafkaWorkload.GROUPS.stream(), Stream.of(MEMBERS, KafkaWorkload.SHARE_GROUP, LOAD))
                     .toList();
             List<Integer> epochs = new ArrayList<>(List.of(epochAfterProgress.get()));
             long[] pauses = new long[size(4, 50)];

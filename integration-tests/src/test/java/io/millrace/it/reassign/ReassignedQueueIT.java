@@ -48,7 +48,7 @@ class ReassignedQueueIT {
 
     @Test
     void noMessageIsLostOrWithTwoWorkers(@TempDir Path directory) throws Exception {
-        try (MovingCluster brokers = new MovingCluster(directory)) {
+        try (MovingCluster brokers = new MovingCluster(directory, "storage.shards=2")) {
             moveUnderNativeWorkers(brokers);
             moveUnderAmqpConsumers(brokers);
             brokers.verify();

@@ -11,8 +11,10 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.Namespace;
+import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
+import io.millrace.client.QueueSettings;
 import io.millrace.it.load.KafkaWorkload;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.it.load.Program;
@@ -46,7 +48,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * All slots and partitions move under live groups and a transactional copier that aborts some transactions. With
+ * All slots and partitions move under live groups, a Kafka copier that aborts some transactions, and a transactional
+ * queue worker. With
  * {@code -Dmillrace.kafka-lib=DIRECTORY}, Kafka's TransactionalMessageCopier from the jars there copies as well.
  */
 @FullStage
@@ -56,6 +59,7 @@ class ReassignedTransactionsIT {
     private static final int PARTITIONS = 2;
     private static final String COPIER = "copier";
     private static final String TOOL = "tool";
+    private static final String WORKER = "worker";
 
     private final AtomicInteger written = new AtomicInteger();
     private final AtomicInteger copied = new AtomicInteger();
@@ -63,11 +67,12 @@ class ReassignedTransactionsIT {
     @Test
     void theCommittedOutputEqualsTheInput(@TempDir Path directory) {
         String lib = System.getProperty("millrace.kafka-lib", "");
-        List<String> outputs = lib.isEmpty() ? List.of(COPIER) : List.of(COPIER, TOOL);
+        List<String> outputs = lib.isEmpty() ? List.of(COPIER, WORKER) : List.of(COPIER, WORKER, TOOL);
         try (MovingCluster brokers = new MovingCluster(directory)) {
-            List<String> topics = List.of("input", COPIER, TOOL, MovingCluster.LOAD);
+            List<String> topics = List.of("input", COPIER, WORKER, TOOL, MovingCluster.LOAD);
             topics.forEach(topic -> brokers.client.admin().createTopicIfAbsent(NewTopic.of(topic, PARTITIONS)));
             List<ProducerEpoch> idle = initIdleIds(brokers);
+            startWorker(brokers.client);
             if (!lib.isEmpty()) {
                 writeBacklog(brokers);
             }
@@ -119,7 +124,7 @@ class ReassignedTransactionsIT {
     /** Moves all slots, or at the usual size the ranges with those of the live clients. Returns their number. */
     private static int moveSlots(MovingCluster brokers) {
         List<Integer> homes = brokers.mover.metadata().image().slots();
-        List<Integer> live = Stream.concat(KafkaWorkload.GROUPS.stream(), Stream.of(COPIER, TOOL))
+        List<Integer> live = Stream.concat(KafkaWorkload.GROUPS.stream(), Stream.of(COPIER, TOOL, WORKER + "-0"))
                 .map(name -> Slots.of(Namespace.DEFAULT.qualify(name).key()))
                 .toList();
         List<List<Integer>> ranges =
@@ -203,6 +208,22 @@ class ReassignedTransactionsIT {
                 }
             }
         }
+    }
+
+    private static void startWorker(MillraceClient client) {
+        client.queues()
+                .create(
+                        WORKER,
+                        "input",
+                        true,
+                        QueueSettings.DEFAULT.withLease(Duration.ofSeconds(5)).withMaxFailures(0));
+        client.work(WORKER)
+                .concurrency(1)
+                .handleInTransaction(
+                        WORKER,
+                        100,
+                        (transaction, messages) -> messages.forEach(one -> transaction.send(
+                                io.millrace.client.ProducerRecord.of(WORKER, one.key(), one.value()))));
     }
 
     /** Keeps the tool busy during the moves. */

@@ -27,9 +27,14 @@ public final class ReleasedWorkload {
         Semaphore worked = new Semaphore(0);
         try (MillraceClient client = Millrace.connect(args[0]);
                 Workload load = new Workload(args[0], NAME, new Workload.Size(1, 1, 1, 8, 50, 200))) {
-            client.queues().create(NAME, NAME, true, QueueSettings.DEFAULT);
+            client.queues()
+                    .create(
+                            NAME,
+                            NAME,
+                            true,
+                            QueueSettings.DEFAULT.withKeyed(false).withLease(Duration.ofSeconds(3)));
             client.subscribe(NAME).group(NAME).from(StartAt.start()).handle(record -> read.release());
-            client.work(NAME).concurrency(8).handle(message -> worked.release());
+            client.work(NAME).concurrency(128).handle(message -> worked.release());
             load.start();
             for (int handled = 0; !Files.exists(Path.of(args[1])); ) {
                 load.awaitProgress(Duration.ofMinutes(2));

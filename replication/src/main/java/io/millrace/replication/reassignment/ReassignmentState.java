@@ -100,7 +100,7 @@ public final class ReassignmentState implements AutoCloseable {
     private final List<PartitionId> ids;
     private final List<Integer> slots;
     private final ExportSource source;
-    private final Limits limits;
+    private Limits limits;
     private final List<ExtentExport> partitions = new ArrayList<>();
     private final RowExport rows;
 
@@ -138,6 +138,11 @@ public final class ReassignmentState implements AutoCloseable {
 
     public Progress progress() {
         return progress;
+    }
+
+    /** Changes the size of the imports that are not built yet. */
+    public void setImportBytes(int bytes) {
+        limits = limits.withImportBytes(bytes);
     }
 
     /** Returns the next action, or the previous one again if its success was not reported. */

@@ -87,11 +87,15 @@ final class QueueTopics {
         if (topic != null
                 && Declaration.isStored(topic.foreignConfig())
                 && topic.queues().size() == 1) {
-            return declares.drop(caller, new QueueAdmin.Named(topic, queue.entry()), true, deadline())
+            return declares.drop(
+                            caller,
+                            new QueueAdmin.Named(topic, queue.entry()),
+                            QueueAdmin.DeadCount.IGNORED,
+                            deadline())
                     .thenApply(done -> true);
         }
         return run(() -> {
-            core.queues().admin().delete(caller, queue.name(), true, deadline());
+            core.queues().admin().delete(caller, queue.name(), QueueAdmin.DeadCount.IGNORED, deadline());
             return true;
         });
     }

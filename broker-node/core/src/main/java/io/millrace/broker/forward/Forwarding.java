@@ -5,9 +5,11 @@ import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Context;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.SilentBrokers;
@@ -58,6 +60,10 @@ import org.jspecify.annotations.Nullable;
 public final class Forwarding implements AutoCloseable {
     /** This broker, which answers the request or returns the fault. */
     public static final int HERE = -1;
+
+    /** Present on the unary calls that a broker makes for a client. */
+    public static final Metadata.Key<String> RELAYED =
+            Metadata.Key.of("millrace-relayed", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Maximum number of bytes of one call that the network may deliver before they are requested. */
     private static final int WINDOW_BYTES = 256 << 10;
@@ -289,7 +295,12 @@ public final class Forwarding implements AutoCloseable {
             int broker, MethodDescriptor<Q, A> method, SendTracker sending, long deadlineNanos) {
         CallOptions options = sending.watched(currentOptions())
                 .withDeadlineAfter(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS);
-        return Origin.within(calls, () -> channels.channel(broker).newCall(method, options));
+        Metadata mark = new Metadata();
+        mark.put(RELAYED, "true");
+        return Origin.within(
+                calls,
+                () -> MetadataUtils.newAttachHeadersInterceptor(mark)
+                        .interceptCall(method, options, channels.channel(broker)));
     }
 
     <Q, A> ClientCall<Q, A> newStream(int broker, MethodDescriptor<Q, A> method, CallOptions options) {

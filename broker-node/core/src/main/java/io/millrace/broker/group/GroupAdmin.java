@@ -258,6 +258,10 @@ public record GroupAdmin(
                                         .allMatch(shard -> positions
                                                 .all(new Route(shard, image), known.id(), deadlineNanos)
                                                 .isEmpty()))
+                // The cheaper reads above may come from former leaders.
+                && positions
+                        .read(known.id(), ClusterImage::servingShards, false, deadlineNanos)
+                        .isEmpty()
                 // A native member may have joined, which owns no partition yet.
                 && Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos) == null;
     }

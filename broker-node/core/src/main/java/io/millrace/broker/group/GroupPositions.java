@@ -108,7 +108,8 @@ record GroupPositions(Router router, PositionCalls calls, Executor executor, Lon
     List<PositionStanding> read(
             UUID group, Function<ClusterImage, Collection<Integer>> shards, boolean isConfirmed, long deadlineNanos) {
         return router.run(deadlineNanos, image -> {
-            var reads = isConfirmed
+            // Once partitions have moved, a former leader may lack one, and would answer that it has no position.
+            var reads = isConfirmed || image.layout().epochFloor() > 0
                     ? each(shards.apply(image), shard -> calls.confirmed(new Route(shard, image), group, deadlineNanos))
                     : all(image, shards.apply(image), group, deadlineNanos);
             return reads.values().stream()

@@ -64,13 +64,15 @@ public record GroupSettings(Partitions partitions, ShardCommands commands, Share
                 .setName(name.key())
                 .putAllChanges(changes)
                 .build();
-        return router.run(
-                        deadlineNanos,
-                        image -> router.call(
-                                new Route(partitions.home(name), image),
-                                PeerServiceGrpc.getGroupSettingsMethod(),
-                                request,
-                                deadlineNanos))
+        return router.run(deadlineNanos, image -> {
+                    Route home = new Route(partitions.home(name), image);
+                    return router.leaders()
+                            .call(
+                                    home.shard(),
+                                    router.policy(home, deadlineNanos).withShortAttempts(),
+                                    PeerServiceGrpc.getGroupSettingsMethod(),
+                                    request);
+                })
                 .getSettingsMap();
     }
 

@@ -55,7 +55,11 @@ final class PositionCalls {
     List<PositionStanding> confirmed(Route route, UUID group, long deadlineNanos) {
         PositionsRequest request =
                 encode(route, group, List.of()).toBuilder().setBarrier(true).build();
-        return decode(router.call(route, PeerServiceGrpc.getPositionsMethod(), request, deadlineNanos));
+        return decode(leaders.call(
+                route.shard(),
+                router.policy(route, deadlineNanos).withShortAttempts(),
+                PeerServiceGrpc.getPositionsMethod(),
+                request));
     }
 
     /** Runs {@link LedPositions#answer} at the leader of the shard. */

@@ -1,5 +1,6 @@
 package io.millrace.broker.reassign;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -7,8 +8,15 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.ImportRequest;
 import io.millrace.replication.reassignment.ReassignmentState;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.PartitionId;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +40,8 @@ final class ReassignmentTask {
     private final LeaderTerm term;
     private final Reassignments.Services services;
     private final BooleanSupplier isStopping;
+    private final CopyPace pace = new CopyPace();
+    private final Map<PartitionId, Long> logEnds = new HashMap<>();
     private volatile @Nullable ReassignmentState running;
     private volatile boolean isThrottled;
 
@@ -66,6 +76,7 @@ final class ReassignmentTask {
             running = state;
             while (isOpen() && term.isCurrent() && !isStopping.getAsBoolean()) {
                 try {
+                    state.setImportBytes(isFenced(state) ? CopyPace.LARGE_BYTES : pace.importBytes());
                     execute(state, state.next(services.nanos().getAsLong()));
                     retry.reset();
                 } catch (FaultException e) {
@@ -89,9 +100,7 @@ final class ReassignmentTask {
             services.imports().throttle(send.historyBytes());
             isThrottled = false;
         } else if (action instanceof ReassignmentState.Send send) {
-            state.imported(services.imports()
-                    .send(send.request(), deadline(isFenced(state) ? FENCED_CALL_NANOS : CALL_NANOS)));
-            services.stats().sent(send.request().getSerializedSize());
+            send(state, send.request());
         } else if (action instanceof ReassignmentState.Fence fence) {
             fence(fence);
             state.fenced();
@@ -102,6 +111,32 @@ final class ReassignmentTask {
         } else {
             throw new AssertionError("unhandled action: " + action);
         }
+    }
+
+    private void send(ReassignmentState state, ImportRequest request) {
+        boolean isFenced = isFenced(state);
+        long begun = services.nanos().getAsLong();
+        state.imported(services.imports().send(request, deadline(isFenced ? FENCED_CALL_NANOS : CALL_NANOS)));
+        services.stats().sent(request.getSerializedSize());
+        long pause = pace.imported(
+                request.getCommand().getBatchesLength(), services.nanos().getAsLong() - begun, newlyAppendedBytes());
+        // What is appended during a pause at the end of a pass might have to be copied behind the fence.
+        if (state.progress().step() == ReassignmentState.Step.COPYING_RECORDS) {
+            Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(pause));
+        }
+    }
+
+    /** Estimates from the mean size of their records what the partitions have received since the previous call. */
+    private long newlyAppendedBytes() {
+        long bytes = 0;
+        for (PartitionId id : reassignment.partitions()) {
+            Partition now = term.shard().table().get(id);
+            if (now != null) {
+                long before = Objects.requireNonNullElse(logEnds.put(id, now.logEnd()), now.logEnd());
+                bytes += (now.logEnd() - before) * (now.bytes() / Math.max(1, now.records()));
+            }
+        }
+        return bytes;
     }
 
     /** Queues first deliver what they have leased. The target would wait for the end of a lease that no worker has. */

@@ -35,11 +35,13 @@ import org.slf4j.event.Level;
 public final class Reassignments implements Coordinator, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Reassignments.class);
     private static final long WRITE_NANOS = TimeUnit.SECONDS.toNanos(15);
+    private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final Services services;
     private final Routes routes;
     private final CoordinatorThread thread;
+    private final CoordinatorThread.Timer nextSample;
     private final Executor copies;
     private final Executor endings;
 
@@ -74,6 +76,7 @@ public final class Reassignments implements Coordinator, AutoCloseable {
         this.services = services;
         this.routes = routes;
         this.thread = thread;
+        this.nextSample = thread.timer(this::sampleFences);
         this.copies = copies;
         this.endings = endings;
     }
@@ -99,13 +102,17 @@ public final class Reassignments implements Coordinator, AutoCloseable {
 
     @Override
     public CompletableFuture<?> reload(LeaderTerm term) {
+        noteFence(term);
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private void noteFence(LeaderTerm term) {
         int shard = term.shard().id();
         if (term.shard().reassignments().isInCutover()) {
             services.stats().fenced(shard, tasks.containsKey(shard));
         } else {
             services.stats().unfenced(shard);
         }
-        return CompletableFuture.completedFuture(null);
     }
 
     @Override
@@ -121,12 +128,19 @@ public final class Reassignments implements Coordinator, AutoCloseable {
             Reassignment one = layout.reassignmentOf(term.shard().id());
             if (one != null && term.isCurrent() && !isStopping) {
                 follow(term, one);
+                nextSample.schedule(SAMPLE_NANOS);
             }
         }
         if (!layout.equals(seen)) {
             seen = layout;
             routes.partitionsMoved();
         }
+    }
+
+    /** A cutover may begin or end without a change of fences: at the target, or if its partitions were deleted. */
+    private void sampleFences() {
+        refresh();
+        terms.stream().filter(LeaderTerm::isCurrent).forEach(this::noteFence);
     }
 
     private void follow(LeaderTerm term, Reassignment one) {
@@ -185,6 +199,7 @@ public final class Reassignments implements Coordinator, AutoCloseable {
                     deadline,
                     services.nanos());
         }
+
         Layout layout =
                 services.metadata().scale().confirm(decided.id(), shard.id()).layout();
         if (shard.id() == decided.source()) {

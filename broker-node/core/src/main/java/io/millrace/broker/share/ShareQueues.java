@@ -135,7 +135,7 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
 
     /** Deletes a queue with its dead messages. */
     public void delete(Named queue, long deadlineNanos) {
-        admin.delete(queue, true, deadlineNanos);
+        admin.delete(queue, QueueAdmin.DeadCount.IGNORED, deadlineNanos);
     }
 
     /** Returns the lowest unsettled offset and the lag on each partition. A partition whose leader fails has the fault. */
@@ -164,7 +164,12 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
                     .putAllResets(Maps.filterKeys(resets, Set.copyOf(some)::contains))
                     .build();
             return router
-                    .call(route, PeerServiceGrpc.getShareOffsetsMethod(), request, deadlineNanos)
+                    .leaders()
+                    .call(
+                            route.shard(),
+                            router.policy(route, deadlineNanos).withShortAttempts(),
+                            PeerServiceGrpc.getShareOffsetsMethod(),
+                            request)
                     .getPartitionsList()
                     .stream()
                     .map(one -> standing(topic, one))

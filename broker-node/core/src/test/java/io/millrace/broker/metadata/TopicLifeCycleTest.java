@@ -344,7 +344,7 @@ final class TopicLifeCycleTest {
             assertThat(queue.topic().features()).isEmpty();
             assertThat(life.shard.partitions()).hasSize(1);
 
-            declares.drop(Caller.BROKER, queue, false, life.deadline()).join();
+            declares.drop(Caller.BROKER, queue, () -> 0, life.deadline()).join();
             assertThat(life.metadata.image().topics().all()).isEmpty();
             assertThat(life.shard.partitions()).isEmpty();
         }

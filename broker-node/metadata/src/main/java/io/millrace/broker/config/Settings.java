@@ -102,7 +102,8 @@ public final class Settings {
             16 * GIB,
             "64MiB",
             "Maximum total rate, in bytes per second, at which this broker copies shards from other brokers."
-                    + " Data that a copy reuses from the local disk also counts towards the limit.");
+                    + " Data that a copy reuses from the local disk also counts towards the limit."
+                    + " The same limit applies separately to the partitions that it moves to other shards.");
     public static final Setting<Duration> BALANCE_DELAY = Setting.duration(
             "cluster.balance-delay",
             Duration.ofSeconds(1),

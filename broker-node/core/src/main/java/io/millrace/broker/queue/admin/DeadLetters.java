@@ -1,18 +1,20 @@
 package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.SelectedTopics;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.produce.PlainRecords;
-import io.millrace.broker.produce.PlainRecords.Placed;
 import io.millrace.broker.produce.PlainRecords.Plain;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.source.Loaded;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.RecordSource;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.shard.Shard;
@@ -20,6 +22,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
+import io.millrace.v1.PublishResult;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -36,7 +39,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Copies dead messages to the dead-letter topics of their queues, and then removes them from the queues. The dead
  * messages of one partition are copied to one partition, in order. The broker that leads the target partition copies
- * them, and reads the queue's state from its own replica. After a crash between the two steps a message is copied
+ * them, and reads the queue's state from its own replica. If it has none, the queue's leader copies them.
+ * After a crash between the two steps a message is copied
  * again, under the same message id.
  *
  * <p>Thread safe. Copies block, and run one at a time: otherwise two of them would copy the same message.
@@ -50,7 +54,7 @@ public final class DeadLetters {
     private final QueueAdmin admin;
     private final Partitions partitions;
     private final RecordLoader loader;
-    private final PlainRecords publisher;
+    private final DeadLetterCalls calls;
     private final LongSupplier nanos;
 
     private final SelectedTopics copied = new SelectedTopics(DeadLetters::hasTarget);
@@ -68,7 +72,7 @@ public final class DeadLetters {
         this.admin = admin;
         this.partitions = partitions;
         this.loader = loader;
-        this.publisher = publisher;
+        this.calls = new DeadLetterCalls(partitions, publisher, admin.commands().leaders());
         this.nanos = nanos;
     }
 
@@ -114,7 +118,7 @@ public final class DeadLetters {
                     queue.settings().deadLetterTopic());
             for (int number : QueueAdmin.numbers(known, -1)) {
                 int target = number % to.partitions().size();
-                if (isLedHere(to, target)) {
+                if (isCopiedHere(known.topic(), number, to, target)) {
                     copy(known, number, to, target, nanos.getAsLong() + timeoutNanos);
                 }
             }
@@ -128,6 +132,16 @@ public final class DeadLetters {
                         problem);
             }
         }
+    }
+
+    private boolean isCopiedHere(Topic from, int number, Topic to, int target) {
+        ClusterImage image = partitions.image();
+        ShardEntry source = image.shards().get(Partitions.shardOf(from, number));
+        int leader = partitions.leader(Partitions.shardOf(to, target)).broker();
+        boolean lacksReplica = source != null
+                && leader != LeaderTable.UNKNOWN
+                && !source.replicas().contains(leader);
+        return (lacksReplica && image.formats() >= Formats.THIRD) ? isLedHere(from, number) : isLedHere(to, target);
     }
 
     private boolean isLedHere(Topic topic, int partition) {
@@ -203,19 +217,18 @@ public final class DeadLetters {
         if (letters.isEmpty()) {
             return List.of();
         }
-        List<Placed> placed =
-                publisher.publish(Caller.BROKER.in(to.namespace()), to.name(), letters, null, deadlineNanos);
+        List<PublishResult> placed =
+                calls.publish(to, target, letters, deadlineNanos).getResultsList();
         List<Long> copied = new ArrayList<>();
         for (int i = 0; i < placed.size(); i++) {
-            Fault fault = placed.get(i).fault();
-            if (fault == null) {
+            if (!placed.get(i).hasError()) {
                 copied.add(offsets.get(i));
             } else {
                 LOG.debug(
                         "Failed to dead-letter the message at offset {} of queue {}: {}",
                         offsets.get(i),
                         known.qualifiedName(),
-                        fault);
+                        placed.get(i).getError().getMessage());
             }
         }
         return copied;

@@ -255,27 +255,28 @@ public record QueueAdmin(
         return Fault.of(ErrorCode.INVALID_CONFIG, resource, message);
     }
 
-    /** @param force deletes the queue even if it has dead messages */
-    public void delete(Caller caller, String name, boolean force, long deadlineNanos) {
-        caller.change(Operation.DELETE, Resource.queue(name))
-                .run(() -> delete(get(caller, name), force, deadlineNanos));
+    /** Counts the dead messages that prevent the deletion of a queue, also those at other brokers. May block. */
+    public interface DeadCount {
+        /** Forces the deletion. */
+        DeadCount IGNORED = () -> 0;
+
+        long get();
+    }
+
+    public void delete(Caller caller, String name, DeadCount dead, long deadlineNanos) {
+        caller.change(Operation.DELETE, Resource.queue(name)).run(() -> delete(get(caller, name), dead, deadlineNanos));
     }
 
     /** Deletes a queue, or continues its deletion. Checks no rights. */
-    public void delete(Named known, boolean force, long deadlineNanos) {
-        if (!force) {
-            requireNoDead(known);
-        }
+    public void delete(Named known, DeadCount dead, long deadlineNanos) {
+        requireNoDead(known, dead.get());
         QueueEntry deleting = known.queue().withState(QueueEntry.State.DELETING);
         metadata.topics().putQueue(known.topic().id(), deleting);
         finishDeletion(known.topic(), deleting, deadlineNanos);
     }
 
     /** Throws QUEUE_NOT_EMPTY if a queue has dead messages. */
-    void requireNoDead(Named known) {
-        long dead = standings(known).stream()
-                .mapToLong(standing -> standing.mark().counts().dead())
-                .sum();
+    static void requireNoDead(Named known, long dead) {
         if (dead > 0) {
             throw Faults.failed(
                     ErrorCode.QUEUE_NOT_EMPTY,
@@ -318,10 +319,6 @@ public record QueueAdmin(
     }
 
     // ---- status
-
-    public List<Standing> standings(Named known) {
-        return standings(known, Numbers.ALL);
-    }
 
     /** Returns the state of the queue on some partitions. */
     public List<Standing> standings(Named known, Numbers wanted) {

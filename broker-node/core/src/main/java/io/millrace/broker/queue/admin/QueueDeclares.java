@@ -89,21 +89,17 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
     /**
      * Deletes a queue with its topic and all its messages. The queue's name is then free. Faults: also INVALID_REQUEST,
      * where the topic has other queues.
-     *
-     * @param force deletes the queue even if it has dead messages
      */
-    public CompletableFuture<?> drop(Caller caller, Named known, boolean force, long deadlineNanos) {
+    public CompletableFuture<?> drop(Caller caller, Named known, QueueAdmin.DeadCount dead, long deadlineNanos) {
         return caller.change(Operation.DELETE, Resource.queue(known.queue().name()))
                 .and(caller.change(
                         Operation.DELETE, Resource.topic(known.topic().name())))
-                .start(() -> delete(caller, known, force, deadlineNanos).thenApply(done -> true));
+                .start(() -> delete(caller, known, dead, deadlineNanos).thenApply(done -> true));
     }
 
-    private CompletableFuture<?> delete(Caller caller, Named known, boolean force, long deadlineNanos) {
+    private CompletableFuture<?> delete(Caller caller, Named known, QueueAdmin.DeadCount dead, long deadlineNanos) {
         Topic topic = known.topic();
-        if (!force) {
-            admin.requireNoDead(known);
-        }
+        QueueAdmin.requireNoDead(known, dead.get());
         if (topic.queues().values().stream()
                 .anyMatch(other -> !other.id().equals(known.queue().id()))) {
             throw Faults.invalid(

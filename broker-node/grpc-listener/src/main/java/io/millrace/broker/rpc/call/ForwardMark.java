@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.millrace.broker.forward.Forwarding;
 import io.millrace.error.Fault;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -25,6 +26,8 @@ public final class ForwardMark implements ServerInterceptor {
     /** Set on such a call: the broker that its metadata {@code millrace-broker} names. */
     private static final Context.Key<OptionalInt> KEY = Context.key("millrace-forward");
 
+    private static final Context.Key<Boolean> RELAYED = Context.keyWithDefault("millrace-relayed", false);
+
     private final Errors errors;
 
     public ForwardMark(Errors errors) {
@@ -34,6 +37,9 @@ public final class ForwardMark implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (headers.containsKey(Forwarding.RELAYED)) {
+            return Contexts.interceptCall(Context.current().withValue(RELAYED, true), call, headers, next);
+        }
         if (!"true".equals(headers.get(HEADER))) {
             return next.startCall(call, headers);
         }
@@ -50,6 +56,11 @@ public final class ForwardMark implements ServerInterceptor {
     /** Whether the call whose handler runs on this thread is such a call. */
     public static boolean isOnCurrentCall() {
         return KEY.get() != null;
+    }
+
+    /** Whether another broker has forwarded the current unary call, so that it must not be forwarded again. */
+    public static boolean isRelayed() {
+        return RELAYED.get();
     }
 
     /** Returns the broker to which that call is to be forwarded, if the client names one. */

@@ -37,7 +37,9 @@ import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultCodec;
 import io.millrace.v1.AlterQueueRequest;
 import io.millrace.v1.AlterQueueResponse;
 import io.millrace.v1.BrowseQueueRequest;
@@ -87,6 +89,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     private final QueueCore queues;
     private final Partitions partitions;
     private final @Nullable Forwarding forwarding;
+    private final RemotePartitions remote;
     private final Errors errors;
     private final Deadlines deadlines;
     private final Gate gate;
@@ -97,6 +100,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         this.queues = core.queues();
         this.partitions = core.partitions();
         this.forwarding = settings.forwarding();
+        this.remote = new RemotePartitions(partitions, forwarding, deadlines, errors);
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
@@ -146,18 +150,20 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void describeQueue(DescribeQueueRequest request, StreamObserver<DescribeQueueResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            Named known = admin().get(Callers.current(), request.getQueue());
-            DescribeQueueResponse.Builder response = DescribeQueueResponse.newBuilder()
-                    .setQueue(QueueWire.summary(known))
-                    .setPartitionCount(known.topic().partitions().size());
-            Numbers wanted = numbers(request.getQueue(), request.getFromPartition(), request.getMaxPartitions());
-            admin().standings(known, wanted).forEach(standing -> response.addPartitions(partition(known, standing)));
-            if (Callers.current().may(Operation.READ, Resource.queue(request.getQueue()))) {
-                new ParkedKeys(admin()).of(known).forEach(key -> response.addParked(QueueWire.parked(key)));
-            }
-            return response.build();
-        });
+        Unary.answer(responses, errors, () -> describe(request));
+    }
+
+    private DescribeQueueResponse describe(DescribeQueueRequest request) {
+        Named known = admin().get(Callers.current(), request.getQueue());
+        DescribeQueueResponse.Builder response = DescribeQueueResponse.newBuilder()
+                .setQueue(QueueWire.summary(known))
+                .setPartitionCount(known.topic().partitions().size());
+        Numbers wanted = numbers(request.getQueue(), request.getFromPartition(), request.getMaxPartitions());
+        admin().standings(known, wanted).forEach(standing -> response.addPartitions(partition(known, standing)));
+        if (Callers.current().may(Operation.READ, Resource.queue(request.getQueue()))) {
+            new ParkedKeys(admin()).of(known).forEach(key -> response.addParked(QueueWire.parked(key)));
+        }
+        return remote.describe(request, response.build());
     }
 
     private static Numbers numbers(String queue, int from, int most) {
@@ -206,12 +212,33 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     }
 
     private CompletableFuture<?> delete(DeleteQueueRequest request) {
+        QueueAdmin.DeadCount dead =
+                request.getForce() ? QueueAdmin.DeadCount.IGNORED : () -> countDead(request.getQueue());
         if (request.getDeleteTopic()) {
             Named known = admin().get(Callers.current(), request.getQueue());
-            return queues.declares().drop(Callers.current(), known, request.getForce(), deadlines.ofCall());
+            return queues.declares().drop(Callers.current(), known, dead, deadlines.ofCall());
         }
-        admin().delete(Callers.current(), request.getQueue(), request.getForce(), deadlines.ofCall());
+        admin().delete(Callers.current(), request.getQueue(), dead, deadlines.ofCall());
         return CompletableFuture.completedFuture(true);
+    }
+
+    /** A partition that is moving or has no leader may have dead messages. One that is not created yet has none. */
+    private long countDead(String queue) {
+        long dead = 0;
+        for (QueuePartition one : describe(
+                        DescribeQueueRequest.newBuilder().setQueue(queue).build())
+                .getPartitionsList()) {
+            ErrorCode code = one.hasError() ? FaultCodec.decode(one.getError()).code() : null;
+            if (code != null && code != ErrorCode.QUEUE_NOT_READY && code != ErrorCode.UNKNOWN_PARTITION) {
+                throw Faults.unavailable(
+                        QueueEntry.resource(queue),
+                        "Cannot check partition " + one.getPartition()
+                                + " for dead messages. Try again, or force the deletion. "
+                                + one.getError().getMessage());
+            }
+            dead += one.getDead();
+        }
+        return dead;
     }
 
     @Override
@@ -222,6 +249,11 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                 throw Faults.invalid(
                         "queue/" + request.getQueue(),
                         "The limit must be between 1 and 1,000, and the offset must not be negative.");
+            }
+            var forwarded = remote.forward(
+                    request.getQueue(), request.getPartition(), QueueServiceGrpc.getBrowseQueueMethod(), request);
+            if (forwarded.isPresent()) {
+                return CompletableFuture.completedFuture(forwarded.get());
             }
             return queues.browser()
                     .browse(
@@ -257,46 +289,52 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                         "limit and from_offset must not be negative, and offsets can be specified only together"
                                 + " with a partition.");
             }
-            DeadMessages.Selection selection = new DeadMessages.Selection(
-                    partition(request.getQueue(), request.hasPartition(), request.getPartition()),
-                    request.getFromOffset(),
-                    request.getOffsetsList(),
-                    request.getReason(),
-                    request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit());
-            DeadMessages.Done done = new DeadMessages(admin())
-                    .redrive(
-                            Callers.current(),
-                            request.getQueue(),
-                            selection,
-                            !request.getKeepFailures(),
-                            request.getDryRun(),
-                            deadlines.ofCall());
-            RedriveQueueResponse.Builder response =
-                    RedriveQueueResponse.newBuilder().setMessages(done.messages());
-            return done.next() < 0 || !request.hasPartition()
-                    ? response.build()
-                    : response.setNextOffset(done.next()).build();
+            return remote.redrive(request, this::redrive);
         });
+    }
+
+    private RedriveQueueResponse redrive(RedriveQueueRequest request) {
+        DeadMessages.Selection selection = new DeadMessages.Selection(
+                partition(request.getQueue(), request.hasPartition(), request.getPartition()),
+                request.getFromOffset(),
+                request.getOffsetsList(),
+                request.getReason(),
+                request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit());
+        DeadMessages.Done done = new DeadMessages(admin())
+                .redrive(
+                        Callers.current(),
+                        request.getQueue(),
+                        selection,
+                        !request.getKeepFailures(),
+                        request.getDryRun(),
+                        deadlines.ofCall());
+        RedriveQueueResponse.Builder response =
+                RedriveQueueResponse.newBuilder().setMessages(done.messages());
+        return done.next() < 0 || !request.hasPartition()
+                ? response.build()
+                : response.setNextOffset(done.next()).build();
     }
 
     @Override
     public void rewindQueue(RewindQueueRequest request, StreamObserver<RewindQueueResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            RewindQueueResponse.Builder response = RewindQueueResponse.newBuilder();
-            new QueueHistory(admin())
-                    .rewind(
-                            Callers.current(),
-                            request.getQueue(),
-                            partition(request.getQueue(), request.hasPartition(), request.getPartition()),
-                            place(request),
-                            request.getDryRun(),
-                            deadlines.ofCall())
-                    .forEach(one -> response.addPartitions(RewoundPartition.newBuilder()
-                            .setPartition(one.partition())
-                            .setFrom(one.again().from())
-                            .setTo(one.again().to())));
-            return response.build();
-        });
+        Unary.answer(responses, errors, () -> remote.rewind(request, this::rewind));
+    }
+
+    private RewindQueueResponse rewind(RewindQueueRequest request) {
+        RewindQueueResponse.Builder response = RewindQueueResponse.newBuilder();
+        new QueueHistory(admin())
+                .rewind(
+                        Callers.current(),
+                        request.getQueue(),
+                        partition(request.getQueue(), request.hasPartition(), request.getPartition()),
+                        place(request),
+                        request.getDryRun(),
+                        deadlines.ofCall())
+                .forEach(one -> response.addPartitions(RewoundPartition.newBuilder()
+                        .setPartition(one.partition())
+                        .setFrom(one.again().from())
+                        .setTo(one.again().to())));
+        return response.build();
     }
 
     private Fetches.StartPoint place(RewindQueueRequest request) {
@@ -324,7 +362,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                 responses,
                 errors,
                 () -> PurgeQueueResponse.newBuilder()
-                        .setMessages(purge(request))
+                        .setMessages(remote.purge(request, this::purge))
                         .build());
     }
 
@@ -401,7 +439,14 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     @Override
     public void postponeMessage(PostponeMessageRequest request, StreamObserver<PostponeMessageResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            postpone(request);
+            if (remote.forward(
+                            request.getQueue(),
+                            request.getPartition(),
+                            QueueServiceGrpc.getPostponeMessageMethod(),
+                            request)
+                    .isEmpty()) {
+                postpone(request);
+            }
             return PostponeMessageResponse.getDefaultInstance();
         });
     }

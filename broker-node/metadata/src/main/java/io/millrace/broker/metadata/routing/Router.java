@@ -1,7 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
 import com.google.common.collect.Lists;
-import io.grpc.MethodDescriptor;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.leader.RetryPolicy;
@@ -116,11 +115,6 @@ public record Router(Partitions partitions, LeaderClient leaders, LongSupplier n
                     return image.version() == route.metadataVersion() && (mayBeFenced || isFailover.test(fault));
                 },
                 deadlineNanos);
-    }
-
-    /** Calls the leader of a shard for something that it completes at once. */
-    public <Q, A> A call(Route route, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
-        return leaders.call(route.shard(), policy(route, deadlineNanos).withShortAttempts(), method, request);
     }
 
     /**

@@ -280,7 +280,11 @@ public final class ShardCommands {
                     .setShard(home)
                     .setName(name.key())
                     .build();
-            return router.call(new Route(home, image), PeerServiceGrpc.getFindGroupMethod(), request, deadlineNanos);
+            return leaders.call(
+                    home,
+                    router.policy(new Route(home, image), deadlineNanos).withShortAttempts(),
+                    PeerServiceGrpc.getFindGroupMethod(),
+                    request);
         });
         return response.getGroupId().isEmpty()
                 ? null

@@ -1,0 +1,106 @@
+package io.millrace.it.reassign;
+
+import static io.millrace.it.reassign.MovingCluster.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.millrace.broker.fixture.Reassigner;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.client.Consumer;
+import io.millrace.client.GroupDescription;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.StartAt;
+import io.millrace.client.TopicPartition;
+import io.millrace.it.load.Meanwhile;
+import io.millrace.replication.state.ShardCommand;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An operator's requests reach partitions and groups that move between the two shards of a standalone broker. */
+@Timeout(600)
+class FencedRequestsIT {
+    private static final String TOPIC = "moving";
+
+    @Test
+    void requestsWaitForTheEndOfACutover(@TempDir Path directory) {
+        try (TestBroker broker = TestBroker.start(directory, "storage.shards=2");
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort())) {
+            Reassigner mover = new Reassigner(broker);
+            client.admin().createTopic(NewTopic.of(TOPIC, 1));
+            mover.move(TOPIC, 0);
+            try (Producer producer = client.newProducer();
+                    Meanwhile moves = Meanwhile.run("moves", goesOn -> {
+                        while (goesOn.getAsBoolean()) {
+                            mover.move(TOPIC, 0);
+                            mover.moveSlot("readers");
+                        }
+                    })) {
+                for (int round = 0; round < 5; round++) {
+                    producer.send(ProducerRecord.of(TOPIC, new byte[1])).join();
+                    assertThat(client.admin().trimTopic(TOPIC, Map.of(0, (long) round)))
+                            .containsEntry(0, (long) round);
+                    useGroup(client, round);
+                    useQueue(client);
+                }
+                moves.finish();
+            }
+            refuseOldMetadata(broker, mover);
+
+            long last = mover.begin(TOPIC, 0, mover.after(mover.shardOf(TOPIC, 0)));
+            client.admin().deleteTopic(TOPIC);
+            mover.awaitEnd(last);
+            for (int shard : mover.metadata().image().servingShards()) {
+                assertThat(broker.broker.core().partitions().shard(shard).partitions())
+                        .isEmpty();
+            }
+            assertThat(broker.metric("millrace_reassignment_bytes_total")).isPositive();
+            assertThat(broker.metrics())
+                    .contains(
+                            "millrace_reassignments_total{outcome=\"committed\"}",
+                            "millrace_reassignments_running{step=\"cutover\"}");
+            eventually("no fence").until(() -> broker.metric("millrace_reassignment_fenced_seconds") == 0);
+        }
+    }
+
+    private static void useGroup(MillraceClient client, long logStart) {
+        TopicPartition partition = new TopicPartition(TOPIC, 0);
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.claim("readers", List.of(partition), StartAt.start());
+            consumer.commit(Map.of(partition, logStart + 1));
+        }
+        assertThat(client.groups().describe("readers").partitions())
+                .extracting(GroupDescription.Partition::position)
+                .containsExactly(logStart + 1);
+    }
+
+    private static void useQueue(MillraceClient client) {
+        client.queues().create("jobs", TOPIC, true, QueueSettings.DEFAULT);
+        client.queues().park("jobs", "key".getBytes(UTF_8), "test");
+        eventually("the parked key")
+                .until(() -> client.queues().describe("jobs").parked().size() == 1);
+        client.queues().delete("jobs", false);
+    }
+
+    /** The former shard would answer as if the group had nothing on the partition. */
+    private static void refuseOldMetadata(TestBroker broker, Reassigner mover) {
+        Route old = new Route(mover.shardOf(TOPIC, 0), mover.metadata().image());
+        mover.move(TOPIC, 0);
+        ShardCommands commands = broker.broker.core().queues().admin().commands();
+        long deadline = System.nanoTime() + MovingCluster.PATIENCE.toNanos();
+        assertThatThrownBy(() -> commands.execute(old, new ShardCommand.DropGroup(new UUID(1, 1)), "group", deadline))
+                .hasMessageContaining("SHARD_UNAVAILABLE");
+    }
+}
