@@ -117,6 +117,6 @@ public record BalanceReport(BalanceDescription balance) {
     }
 
     private static String step(BalanceDescription.Reassignment one) {
-        return one.step() + (one.waitsFor().isEmpty() ? "" : " (waiting: " + one.waitsFor() + ")");
+        return one.step() + (one.waitsFor().isEmpty() ? "" : ": " + one.waitsFor());
     }
 }

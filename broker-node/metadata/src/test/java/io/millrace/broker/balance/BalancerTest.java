@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code -Dmillrace.scale=full} also simulates 100,000 and 1,000,000 partitions, which needs 2 GiB of heap. */
+/** {@code -Dmillrace.scale=full} also simulates 100,000 and 1,000,000 partitions. */
 final class BalancerTest {
     private static final Load IDLE = new Load(0, 1_000, 1);
     private static final Load BUSY = new Load(1e6, 1 << 30, 1);

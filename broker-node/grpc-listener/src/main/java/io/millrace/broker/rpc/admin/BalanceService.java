@@ -104,7 +104,7 @@ public final class BalanceService extends BalanceServiceGrpc.BalanceServiceImplB
         if (!one.isOpen()) {
             description.setStep(text(one.outcome()) + ", cleaning up");
         } else if (progress == null) {
-            description.setStep("starting").setWaitsFor("no leader of shard " + one.source() + " has started it");
+            description.setStep("starting").setWaitsFor("No leader of shard " + one.source() + " has started it.");
         } else {
             description
                     .setStep(progress.step())

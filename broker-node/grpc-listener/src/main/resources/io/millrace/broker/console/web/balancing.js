@@ -18,7 +18,7 @@ const shards = (all) => table('Load of the shards', ['Shard', 'State', '>Load', 
 
 const reassignments = (all) => table('Reassignments', ['Shards', '~Reason', '>Partitions', '>~Slots', '>Left', 'Step'],
   all.map((one) => [`${one.source} → ${one.target}`, one.reason, count(one.partitions), count(one.slots), bytes(one.remainingBytes),
-    one.waitsFor ? `${one.step} (waiting: ${one.waitsFor})` : one.step]));
+    one.waitsFor ? `${one.step}: ${one.waitsFor}` : one.step]));
 
 function excluded(topics) {
   const more = topics.count - topics.names.length;
