@@ -188,6 +188,22 @@ public final class ForkedCluster implements AutoCloseable {
         Stream.of(settings).forEach(setting -> brokerOptions.add("--set=" + setting));
     }
 
+    /** Starts one broker for each port of a {@link Breakpoint}, on loopback, on machines that can have faults. */
+    public static ForkedCluster startWithDebugPorts(Path directory, List<Integer> debugPorts, String... brokerOptions) {
+        Map<Integer, List<String>> wrappers = new HashMap<>();
+        debugPorts.forEach(port -> wrappers.put(wrappers.size() + 1, Breakpoint.wrapper(port)));
+        return new ForkedCluster(
+                directory,
+                wrappers.size(),
+                wrappers.size(),
+                true,
+                null,
+                false,
+                config -> config,
+                wrappers,
+                List.of(brokerOptions));
+    }
+
     /** From its next start on a broker has the jars of another build; null: those under test. */
     public void install(int id, @Nullable Path lib) {
         if (lib == null) {
