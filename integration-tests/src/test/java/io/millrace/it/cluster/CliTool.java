@@ -25,6 +25,9 @@ import java.util.concurrent.TimeUnit;
 public final class CliTool {
     private static final int LAUNCH_DEADLINE_SECONDS = 60;
 
+    /** An invalid address, so that a command without a broker fails instead of using the default port. */
+    private static final String NO_BROKER = "127.0.0.1:none";
+
     private final Path home;
     private final String bootstrap;
 
@@ -42,10 +45,10 @@ public final class CliTool {
 
     /**
      * @param home an empty folder, for what commands write
-     * @param bootstrap the broker that commands talk to unless they say otherwise
+     * @param bootstrap the broker that commands talk to unless they say otherwise; empty: each must name its own
      */
     public static CliTool in(Path home, String bootstrap) {
-        return new CliTool(home, bootstrap);
+        return new CliTool(home, bootstrap.isEmpty() ? NO_BROKER : bootstrap);
     }
 
     /** Without input. */
@@ -60,6 +63,7 @@ public final class CliTool {
     /** @param variables added to the command's environment */
     public Run runWith(InputStream input, Map<String, String> variables, String... arguments) {
         Map<String, String> environment = new HashMap<>(variables);
+        environment.putIfAbsent("MILLRACE_BOOTSTRAP", bootstrap);
         environment.put("XDG_CONFIG_HOME", home.resolve("config").toString());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -75,30 +79,8 @@ public final class CliTool {
                 environment,
                 System::nanoTime,
                 null);
-        int exitCode = Main.run(terminal, withBootstrap(arguments));
+        int exitCode = Main.run(terminal, arguments);
         return new Run(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-    }
-
-    /** The environment of this process does not reach the options in {@link #run}; one that is given twice is refused. */
-    private String[] withBootstrap(String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        boolean talks = List.of(
-                        "topic",
-                        "produce",
-                        "consume",
-                        "group",
-                        "cluster",
-                        "queue",
-                        "namespace",
-                        "exchange",
-                        "client",
-                        "definitions")
-                .contains(all.get(0));
-        if (talks && !all.contains("--bootstrap") && !all.contains("--help")) {
-            all.add("--bootstrap");
-            all.add(bootstrap);
-        }
-        return all.toArray(String[]::new);
     }
 
     /** As a process of its own, with the broker in its environment. */
