@@ -46,16 +46,22 @@ final class MovingCluster implements AutoCloseable {
     final MillraceClient client;
     final Workload load;
 
+    /** At the full size it adds 2 MB/s. It stays in place, because each move would copy all that it has written. */
+    private final Workload bulk;
+
     MovingCluster(Path directory, String... settings) {
         String[] own = {"kafka.port=0", "amqp.port=0", "amqp.management-port=-1"};
         cluster = TestCluster.start(directory, 3, TestBroker.concat(own, settings));
         mover = new Reassigner(cluster.broker(1));
         client = Millrace.connect(bootstrap());
-        load = new Workload(bootstrap(), LOAD, new Workload.Size(1, 1, 2, 8, size(50, 100), size(200, 20_000)));
+        load = new Workload(bootstrap(), LOAD, new Workload.Size(1, 1, 2, 8, 50, 200));
+        bulk = new Workload(bootstrap(), "bulk", new Workload.Size(1, 0, 3, 3, size(5, 100), size(200, 20_000)));
         try {
             mover.metadata().scale().setBalancing(false);
             cluster.awaitLeadersInPlace();
             client.admin().createTopic(NewTopic.of(LOAD, 2));
+            client.admin().createTopic(NewTopic.of("bulk", 3));
+            bulk.start();
             load.start();
             load.awaitProgress(PATIENCE);
         } catch (RuntimeException e) {
@@ -151,7 +157,7 @@ final class MovingCluster implements AutoCloseable {
 
     /** Ends the workload, and checks its history and all replicas. */
     void verify() {
-        verify(client.admin(), load);
+        verify(client.admin(), load, bulk);
     }
 
     static void verify(Admin admin, Workload... loads) {
@@ -168,6 +174,7 @@ final class MovingCluster implements AutoCloseable {
     @Override
     public void close() {
         load.close();
+        bulk.close();
         client.close();
         cluster.close();
     }
