@@ -85,10 +85,10 @@ abstract class ClusterChange extends ClientCommand {
     }
 
     /**
-     * Returns whether each shard has a leader. Without a leader, no broker can report that a shard's replicas are in
-     * place.
+     * Returns whether the leader of each shard has responded. No other broker can report that a shard's replicas are not
+     * in place yet.
      */
-    private static boolean isWhole(ClusterDescription cluster) {
-        return cluster.shards().stream().allMatch(shard -> shard.leader() >= 0);
+    static boolean isWhole(ClusterDescription cluster) {
+        return cluster.shards().stream().allMatch(shard -> cluster.brokers().stream().anyMatch(broker -> broker.id() == shard.leader() && broker.reachable()));
     }
 }
