@@ -97,6 +97,9 @@ final class GrowthTest {
             assertThatThrownBy(() -> cluster.start(2)).hasMessageContaining("millrace cluster add 2");
 
             assertThat(PlacementTest.change(cluster, 1, BrokerChange.ADD, 2, 0)).isEmpty();
+            assertThat(PlacementTest.change(cluster, 1, BrokerChange.ADD, 2, 0))
+                    .as("a repetition")
+                    .isEmpty();
             OpenShards returned = cluster.start(2).broker.shards();
 
             Awaitility.await("the replica is deleted")

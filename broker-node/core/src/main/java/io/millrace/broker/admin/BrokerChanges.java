@@ -48,11 +48,13 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
     private List<Move> add(int broker) {
         if (known(broker).state() == BrokerEntry.State.REMOVED) {
             Formats.require(Formats.THIRD, metadata.image(), "Adding a removed broker again");
-            metadata.brokers().setState(broker, BrokerEntry.State.ACTIVE);
-            return List.of(); // it does not run yet
+        } else {
+            member(broker);
         }
-        member(broker);
         ClusterImage before = metadata.brokers().setState(broker, BrokerEntry.State.ACTIVE);
+        if (before.formats() >= Formats.THIRD && isDown(broker)) {
+            return List.of(); // the balancer gives it its share when it runs
+        }
         addShards.run();
         ClusterImage image = metadata.image();
         Map<Integer, List<Integer>> placement = new TreeMap<>(Spread.even(image));
@@ -62,6 +64,11 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
             }
         }
         return place(before, placement);
+    }
+
+    private boolean isDown(int broker) {
+        return !health.glance().reachable().contains(broker)
+                && !health.look().reachable().contains(broker);
     }
 
     /** Gives every shard three or five replicas. REPLICATION_UNSUPPORTED if too few brokers are active and respond. */
