@@ -29,7 +29,7 @@ maven() { # TESTS MAVEN-OPTION...
   sed -n 's/^scale: /  /p' "$log"
   [ $status = 0 ] && grep -qE "Tests run: [1-9].*Skipped: 0.*\.$class" "$log"
 }
-simulation() { maven "$1" -pl broker-node/metadata test -Dtest="$1"; }
+simulation() { maven "$1" -pl broker-node/metadata test -Dtest="$1" -Dtest.jvm.args=-Xmx2g; }
 brokers() { maven "$1" -pl integration-tests verify -Dtest=NoUnitTests -Dit.test="$1" "${@:2}"; }
 with_release() {
   local released

@@ -89,6 +89,8 @@ abstract class ClusterChange extends ClientCommand {
      * in place yet.
      */
     static boolean isWhole(ClusterDescription cluster) {
-        return cluster.shards().stream().allMatch(shard -> cluster.brokers().stream().anyMatch(broker -> broker.id() == shard.leader() && broker.reachable()));
+        return cluster.shards().stream()
+                .allMatch(shard -> cluster.brokers().stream()
+                        .anyMatch(broker -> broker.id() == shard.leader() && broker.reachable()));
     }
 }

@@ -3,6 +3,7 @@ package io.millrace.it.grow;
 import static io.millrace.it.grow.OperatedCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.PartitionDescription;
 import io.millrace.it.cluster.ForkedCluster;
@@ -54,7 +55,11 @@ final class GrowthIT {
                 cluster.awaitShards(3, 3);
 
                 assertThat(shardsOfLoad(brokers)).containsOnly(1);
-                assertThat(cluster.attempt("", "cluster status").out()).contains("topic alter --all --balance on");
+                Awaitility.await()
+                        .atMost(LONG)
+                        .untilAsserted(() -> assertThat(
+                                        cluster.attempt("", "cluster status").out())
+                                .contains("letters", "topic alter --all --balance on"));
                 cluster.follow(STANDALONE, 3);
                 Awaitility.await("partitions move")
                         .atMost(LONG)
@@ -87,14 +92,22 @@ final class GrowthIT {
         cluster.brokers.install(1, null);
     }
 
+    /** Repeats its reads, because they may fall into an election. */
     private static void assertNothingIsMissing(OperatedCluster cluster) {
-        assertThat(cluster.run("consume letters --from start")).containsExactly("a", "b", "c");
-        assertThat(cluster.brokers.admin().positions("readers", "letters"))
-                .singleElement()
-                .matches(one -> one.position() == 2);
-        assertThat(cluster.run("queue browse jobs"))
-                .as("a heading and two messages")
-                .hasSize(3);
+        try (MillraceClient client = cluster.connect()) {
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(2))
+                    .ignoreExceptionsInstanceOf(MillraceException.class)
+                    .untilAsserted(() -> {
+                        assertThat(cluster.run("consume letters --from start")).containsExactly("a", "b", "c");
+                        assertThat(client.admin().positions("readers", "letters"))
+                                .singleElement()
+                                .matches(one -> one.position() == 2);
+                        assertThat(client.queues().describe("jobs").partitions())
+                                .singleElement()
+                                .matches(one -> one.acked() == 1 && one.logEnd() == 3);
+                    });
+        }
     }
 
     private static void becomeThree(OperatedCluster cluster) throws IOException {
@@ -220,7 +233,7 @@ final class GrowthIT {
                         "topic alter other --beside load")) {
                     assertThat(cluster.attempt("", command).err())
                             .as(command)
-                            .contains("UNSUPPORTED_VERSION", "cluster finalize");
+                            .contains("needs formats 3", "cluster finalize");
                 }
                 roll(cluster, released());
                 cluster.verify(load);

@@ -73,6 +73,11 @@ final class OperatedCluster implements AutoCloseable {
         return tls(client).token(() -> contentOf(tokenFile.toFile()));
     }
 
+    MillraceClient connect() {
+        return Millrace.connect(
+                login(ClientConfig.builder().bootstrap(brokers.bootstrap())).build());
+    }
+
     /** Creates the user of all clients, with the token that broker 1 writes for its first administrator. */
     void createUser() {
         Awaitility.await("a user")
