@@ -29,8 +29,8 @@ class ReassignmentSimulationTest {
             commits += cluster.invariants.commits();
             cancellations += cluster.invariants.cancellations();
         }
-        System.out.println("simulation: " + SEEDS + " seeds, " + commits + " reassignments committed, " + cancellations
-                + " cancelled");
+        System.out.println(
+                "scale: " + SEEDS + " seeds, " + commits + " reassignments committed, " + cancellations + " cancelled");
         assertThat(commits).isGreaterThan(2 * SEEDS);
         assertThat(cancellations).isGreaterThan(SEEDS);
     }
