@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.BrokerEntry.State;
+import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.testing.Seeds;
@@ -327,6 +328,13 @@ final class ReconcilerTest {
         assertThat(timeouts.expired(creatingShardTwo(), end)).containsExactly(2);
         assertThat(timeouts.expired(changed(ShardChanges.activate(creatingShardTwo(), 2)), end))
                 .isEmpty();
+    }
+
+    @Test
+    void aNewShardExpiresAtOnceIfItsFounderLeavesIt() {
+        ClusterImage moved = changed(BrokerTransitions.place(creatingShardTwo(), 2, List.of(1)));
+
+        assertThat(new CreationTimeouts().expired(moved, 0)).containsExactly(2);
     }
 
     @Test

@@ -119,7 +119,7 @@ final class PlacementLoop {
             for (int shard : creations.expired(image.get(), nanos.getAsLong())) {
                 metadata.scale().removeShard(shard);
                 LOG.warn(
-                        "Removed the new shard {}, because it was not ready after {} minutes",
+                        "Removed the new shard {}, because its first broker has left it, or it was not ready after {} minutes",
                         shard,
                         CreationTimeouts.TIMEOUT.toMinutes());
             }
