@@ -48,7 +48,6 @@ public final class ShardPayloads {
     private static final long EARLY_BYTES = 64L << 20;
 
     private static final int PULLS_AT_ONCE = 64;
-    private static final long PULL_BYTES_AT_ONCE = 64L << 20;
 
     /** Minimum time that a header waits for its payload before a pull. */
     private static final long PATIENCE_NANOS = 15_000_000;
@@ -88,7 +87,7 @@ public final class ShardPayloads {
     }
 
     /** A request for a payload to a peer. */
-    record Pull(PayloadId id, int broker, int length) {}
+    record Pull(PayloadId id, int broker, int length, long sinceNanos) {}
 
     private static final class Wanted {
         private final PayloadId id;
@@ -128,6 +127,9 @@ public final class ShardPayloads {
 
     @GuardedBy("lock")
     private long earlyBytes;
+
+    @GuardedBy("lock")
+    private final PullWindow window = new PullWindow();
 
     /** The highest index whose payload has arrived by push or pull. */
     @GuardedBy("lock")
@@ -436,7 +438,7 @@ public final class ShardPayloads {
             int underWay = 0;
             long bytesUnderWay = 0;
             for (Wanted each : wanted.values()) {
-                if (underWay == PULLS_AT_ONCE || bytesUnderWay >= PULL_BYTES_AT_ONCE) {
+                if (underWay == PULLS_AT_ONCE || bytesUnderWay >= window.bytes()) {
                     break;
                 }
                 if (each.pulling) {
@@ -450,7 +452,7 @@ public final class ShardPayloads {
                         each.pulling = true;
                         underWay++;
                         bytesUnderWay += each.length;
-                        pulls.add(new Pull(each.id, broker, each.length));
+                        pulls.add(new Pull(each.id, broker, each.length, nowNanos));
                     }
                 }
             }
@@ -481,10 +483,11 @@ public final class ShardPayloads {
         return candidates.isEmpty() ? -1 : candidates.get(want.tries % candidates.size());
     }
 
-    /** Handles the end of a pull without the payload. */
+    /** Handles the end of a pull. A payload that it brought has {@link #arrived} before. */
     void pulled(Pull pull, boolean hasNone, long nowNanos) {
         synchronized (lock) {
             Wanted want = wanted.get(pull.id().raftIndex());
+            window.ended(want == null || want.payload != null ? pull.length() : 0, nowNanos - pull.sinceNanos());
             if (want != null && want.id.equals(pull.id())) {
                 want.pulling = false;
                 want.tries++;
