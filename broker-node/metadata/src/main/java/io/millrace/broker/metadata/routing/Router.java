@@ -125,10 +125,10 @@ public record Router(Partitions partitions, LeaderClient leaders, LongSupplier n
      */
     public <T> T covering(Route route, Function<Shard, T> request) {
         Shard led = partitions.shard(route.shard());
+        long version = route.metadataVersion() == 0 ? Long.MAX_VALUE : route.metadataVersion();
+        led.reassignments().checkRouting(version);
         T result = request.apply(led);
-        if (route.metadataVersion() != 0) {
-            led.reassignments().checkRouting(route.metadataVersion());
-        }
+        led.reassignments().checkRouting(version); // a reassignment may have ended meanwhile
         return result;
     }
 }
