@@ -102,6 +102,14 @@ final class BalanceCommandsIT {
     }
 
     @Test
+    void movesAColocationGroupWhoseListExceedsALogEntry() {
+        create("hub", 1, 1);
+        run(0, "topic create spokes --beside hub --partitions 6000");
+        run(0, "topic move hub --to-shard 2");
+        assertThat(shards("spokes")).containsOnly(2);
+    }
+
+    @Test
     void refusesInvalidRequests() {
         create("fixed", 1, 1);
         assertThat(run(5, "topic move fixed --to-shard 9")).contains("not an active data shard");

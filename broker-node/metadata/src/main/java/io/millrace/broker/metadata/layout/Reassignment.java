@@ -57,6 +57,10 @@ public record Reassignment(
             slots = List.copyOf(slots);
         }
 
+        public Request with(List<PartitionId> others) {
+            return new Request(source, target, others, slots, reason);
+        }
+
         public Reassignment open(long id) {
             return new Reassignment(id, source, target, partitions, slots, reason, Outcome.OPEN, 0, Set.of());
         }

@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.QueueChanges;
 import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.scale.BalanceChanges;
 import io.millrace.broker.metadata.scale.Colocation;
 import io.millrace.broker.metadata.scale.ReassignmentChanges;
@@ -23,6 +24,7 @@ import io.millrace.internal.v1.BindingRow;
 import io.millrace.internal.v1.LayoutCommand;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.protocol.UnknownFields;
+import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -271,8 +273,7 @@ final class EntryDecision {
         Formats.require(Formats.THIRD, image, "The command");
         return switch (command.getCommandCase()) {
             case BEGIN ->
-                ReassignmentChanges.begin(
-                        image, LayoutCodec.reassignment(command.getBegin()).request());
+                begin(image, LayoutCodec.reassignment(command.getBegin()).request());
             case COMMIT ->
                 ReassignmentChanges.commit(
                         image, command.getCommit().getId(), command.getCommit().getSourceTerm());
@@ -308,5 +309,12 @@ final class EntryDecision {
                         IdBytes.id(command.getColocate().getBeside()));
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };
+    }
+
+    /** A single partition represents its colocation group. */
+    private static Outcome begin(ClusterImage image, Reassignment.Request request) {
+        List<PartitionId> group =
+                request.partitions().size() == 1 ? Colocation.wholeGroups(image, request.partitions()) : List.of();
+        return ReassignmentChanges.begin(image, group.isEmpty() ? request : request.with(group));
     }
 }

@@ -5,8 +5,10 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.scale.Colocation;
 import io.millrace.internal.v1.LayoutCommand;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.replication.state.PartitionId;
 import java.util.List;
 import java.util.UUID;
 
@@ -15,8 +17,13 @@ import java.util.UUID;
  * method is one {@link MetadataShard#change}, and fails with UNSUPPORTED_VERSION before formats 3. Thread safe.
  */
 public record ScaleEntries(MetadataShard metadata) {
+    /** A large colocation group would not fit into a log entry, so its first partition represents it there. */
     public ClusterImage begin(Reassignment.Request request) {
-        return change("Moving partitions", LayoutCommand.newBuilder().setBegin(LayoutCodec.row(request.open(0))));
+        List<PartitionId> all = request.partitions();
+        boolean isLargeGroup = all.size() > Reassignment.MAX_PARTITIONS
+                && Colocation.groups(metadata.image(), all).size() == 1;
+        Reassignment.Request sent = isLargeGroup ? request.with(all.subList(0, 1)) : request;
+        return change("Moving partitions", LayoutCommand.newBuilder().setBegin(LayoutCodec.row(sent.open(0))));
     }
 
     public ClusterImage commit(long id, long sourceTerm) {
