@@ -52,7 +52,7 @@ def write(producer: Producer, commits: bool) -> set[Record]:
 
 def offsets() -> tuple[int, int]:
     """Returns the sums of the start offsets and of the lag."""
-    header, *rows = (line.split() for line in group_command("--describe").splitlines() if line.strip())
+    header, *rows = (line.split() for line in group_command("--describe").splitlines() if line.startswith(("GROUP", GROUP)))
     assert len(rows) == PARTITIONS, rows
     start, lag = (sum(int(row[header.index(column)]) for row in rows) for column in ("START-OFFSET", "LAG"))
     return start, lag

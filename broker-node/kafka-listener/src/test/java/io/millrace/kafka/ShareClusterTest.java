@@ -88,13 +88,16 @@ class ShareClusterTest {
             KafkaShareConsumer<String, String> consumer, Set<String> received, Set<String> accepted) {
         var records = consumer.poll(Duration.ofMillis(100));
         for (var one : records) {
-            assertThat(accepted).doesNotContain(one.value());
             received.add(one.value());
             consumer.acknowledge(one);
         }
         consumer.commitSync().forEach((partition, error) -> {
             if (error.isEmpty()) {
-                records.records(partition.topicPartition()).forEach(one -> accepted.add(one.value()));
+                // After an expired lock, the client may have a second copy in its buffer. That one cannot be accepted.
+                records.records(partition.topicPartition())
+                        .forEach(one -> assertThat(accepted.add(one.value()))
+                                .as("%s is accepted once", one.value())
+                                .isTrue());
             }
         });
     }

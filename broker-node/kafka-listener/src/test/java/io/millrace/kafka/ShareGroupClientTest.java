@@ -71,15 +71,18 @@ class ShareGroupClientTest {
             var held = poll(first);
             var second = group.consumer();
             var others = take(second, 100, ACCEPT);
-            assertThat(group.lag()).isEqualTo(400L - others.size());
-            var described = broker.broker()
-                    .groups()
-                    .describeGroup(DescribeGroupRequest.newBuilder()
-                            .setGroup(group.name)
-                            .build());
-            assertThat(described.getGroup().getProtocol()).isEqualTo("share");
-            assertThat(described.getLagRecords()).isEqualTo(400L - others.size());
-            assertThat(described.getMembersList()).hasSize(2).allMatch(member -> member.getPartitions() == 2);
+            // The lag is not exact while a consumer fetches ahead.
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                assertThat(group.lag()).isEqualTo(400L - others.size());
+                var described = broker.broker()
+                        .groups()
+                        .describeGroup(DescribeGroupRequest.newBuilder()
+                                .setGroup(group.name)
+                                .build());
+                assertThat(described.getGroup().getProtocol()).isEqualTo("share");
+                assertThat(described.getLagRecords()).isEqualTo(400L - others.size());
+                assertThat(described.getMembersList()).hasSize(2).allMatch(member -> member.getPartitions() == 2);
+            });
             assertThat(group.admin.listGroups().all().get())
                     .filteredOn(one -> one.groupId().equals(group.name))
                     .singleElement()

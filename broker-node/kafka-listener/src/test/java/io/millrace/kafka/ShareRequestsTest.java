@@ -147,6 +147,21 @@ class ShareRequestsTest {
         }
     }
 
+    @Test
+    void aRecordThatCrashesItsConsumersDiesAlone() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 1)) {
+            group.set("share.delivery.count.limit", "3");
+            group.send(2);
+            group.reset(0, 0);
+            for (var expected : List.of(acquired(0, 1, 1), acquired(0, 1, 2), acquired(0, 0, 3), acquired(1, 1, 3))) {
+                try (var crashing = new GroupConnection(broker)) {
+                    assertThat(partition(crashing, request(group, 0, 0)).acquiredRecords())
+                            .containsExactly(expected);
+                }
+            }
+        }
+    }
+
     private static ShareFetchResponseData.AcquiredRecords acquired(long first, long last, int count) {
         return new ShareFetchResponseData.AcquiredRecords()
                 .setFirstOffset(first)

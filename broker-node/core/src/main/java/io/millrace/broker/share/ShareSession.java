@@ -1,5 +1,6 @@
 package io.millrace.broker.share;
 
+import com.google.common.collect.Iterables;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
@@ -27,6 +28,7 @@ import java.util.function.ToLongFunction;
 public final class ShareSession {
     private static final int MAX_FETCHED = 5_000;
     private static final int MAX_ACQUIRED = 20_000;
+    private static final int CREDIT_GROWTH = 8;
     private static final int RANGE_BYTES = 200;
     private static final int WORKER_BYTES = 512;
 
@@ -37,6 +39,9 @@ public final class ShareSession {
     private int turn;
     private boolean isClosed;
 
+    /** Low after a last delivery: its neighbours usually follow, and all but one would be leased only to be released. */
+    private int maxCredit = MAX_FETCHED;
+
     /** @param thread runs tasks in their order, and never within the call */
     public record Context(Executor thread, DeliveryWindow window, LongSupplier nanos) {}
 
@@ -44,6 +49,7 @@ public final class ShareSession {
     public record Source(
             UUID queue,
             long leaseNanos,
+            int maxDeliveries,
             Set<Integer> partitions,
             Function<WorkerListener, QueueDispatch.Session> join) {}
 
@@ -90,9 +96,7 @@ public final class ShareSession {
         }
         int wanted = (int) Math.min(Math.min(maxRecords, MAX_FETCHED), MAX_ACQUIRED - sum(AcquiredRecords::size));
         if (wanted > 0) {
-            sources.forEach((topic, source) -> steps.add(workers.computeIfAbsent(
-                            topic, any -> new ShareWorker(topic, source, context, this::endWait))
-                    .fetch(Math.max(1, wanted / sources.size()), Math.max(1, maxBytes / sources.size()), waitEnded)));
+            steps.addAll(fetch(sources, Math.min(wanted, maxCredit), maxBytes));
         }
         CompletableFuture<Result> result = CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> new Result(take(isClosed ? 0 : wanted), faults));
@@ -100,12 +104,39 @@ public final class ShareSession {
         return result;
     }
 
-    /** There is a surplus only with more topics than wanted records. The topics then take turns. */
+    /** Divides the credit among the topics. Those that had records in the previous fetch get at least half of it. */
+    private List<CompletableFuture<Void>> fetch(Map<UUID, Source> sources, int records, long bytes) {
+        List<ShareWorker> fetching = new ArrayList<>();
+        sources.forEach((topic, source) -> fetching.add(
+                workers.computeIfAbsent(topic, any -> new ShareWorker(topic, source, context, this::endWait))));
+        ToLongFunction<ShareWorker> weight = worker -> worker.hadRecords() ? fetching.size() : 1;
+        long total = fetching.stream().mapToLong(weight).sum();
+        List<CompletableFuture<Void>> drained = new ArrayList<>();
+        for (ShareWorker worker : fetching) {
+            long part = weight.applyAsLong(worker);
+            drained.add(worker.fetch(
+                    (int) Math.max(1, records * part / total), Math.max(1, bytes * part / total), waitEnded));
+        }
+        return drained;
+    }
+
+    /**
+     * Takes records from the topics in turn, and releases the surplus. A record's last delivery has the response to
+     * itself, so that it does not die because of another record that crashes or delays the consumer.
+     */
     private Map<PartitionId, List<Delivery>> take(int wanted) {
         List<ShareWorker> inTurn = new ArrayList<>(workers.values());
         Collections.rotate(inTurn, turn++);
         Map<PartitionId, List<Delivery>> taken = new HashMap<>();
         int left = wanted;
+        int withLast = Iterables.indexOf(inTurn, ShareWorker::hasLastDelivery);
+        if (withLast >= 0) {
+            Collections.swap(inTurn, 0, withLast);
+            left = Math.min(1, wanted);
+            maxCredit = 1;
+        } else if (wanted > 0) {
+            maxCredit = Math.min(MAX_FETCHED, maxCredit * CREDIT_GROWTH);
+        }
         for (ShareWorker worker : inTurn) {
             left -= worker.take(left, taken);
         }

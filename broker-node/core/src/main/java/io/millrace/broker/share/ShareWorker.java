@@ -31,6 +31,9 @@ final class ShareWorker implements WorkerListener {
     /** So many settlements with a reason fit into one command. */
     private static final int SETTLEMENTS_AT_ONCE = 250;
 
+    /** As in Kafka, the first two deliveries of a record are never sent alone, whatever the limit. */
+    private static final int MIN_FAILURES_ALONE = 2;
+
     private final UUID topic;
     private final ShareSession.Context context;
     private final Runnable onDelivery;
@@ -39,6 +42,7 @@ final class ShareWorker implements WorkerListener {
     private final List<Delivery> arrived = new ArrayList<>();
     private volatile ShareSession.Source source;
     private CompletableFuture<Void> drained = CompletableFuture.completedFuture(null);
+    private boolean hadRecords;
     private boolean isEnded;
 
     ShareWorker(UUID topic, ShareSession.Source source, ShareSession.Context context, Runnable onDelivery) {
@@ -107,14 +111,27 @@ final class ShareWorker implements WorkerListener {
     /** Grants credit until {@code waitEnded}. The result completes when no more records are on their way. */
     CompletableFuture<Void> fetch(int records, long bytes, CompletableFuture<Void> waitEnded) {
         drained = new CompletableFuture<>();
+        hadRecords = false;
         queue.credit(records, bytes);
         var unused = waitEnded.thenRun(queue::drain);
         return drained;
     }
 
-    /** Acquires up to {@code most} of the fetched records, returns their number, and releases the others. */
+    /** Whether the latest fetch has received records. */
+    boolean hadRecords() {
+        return hadRecords;
+    }
+
+    /** Whether a fetched record has failed repeatedly, and dies with its next failure. */
+    boolean hasLastDelivery() {
+        int failures = Math.max(MIN_FAILURES_ALONE, source.maxDeliveries() - 1);
+        return arrived.stream().anyMatch(one -> one.failures() >= failures);
+    }
+
+    /** Acquires up to {@code most} fetched records, the most failed first, and returns their number. Releases the rest. */
     int take(int most, Map<PartitionId, List<Delivery>> taken) {
         int count = isEnded ? 0 : Math.min(most, arrived.size());
+        arrived.sort(Comparator.comparingInt(Delivery::failures).reversed());
         List<Settling> surplus = new ArrayList<>();
         for (Delivery one : arrived.subList(count, arrived.size())) {
             one.memory().close();
@@ -134,7 +151,8 @@ final class ShareWorker implements WorkerListener {
 
     /** Sorts by offset. If a lease expired during the fetch and the record came again, only its last delivery stays. */
     private static List<Delivery> sorted(List<Delivery> deliveries) {
-        deliveries.sort(Comparator.comparingLong(one -> one.record().offset()));
+        deliveries.sort(Comparator.comparingLong((Delivery one) -> one.record().offset())
+                .thenComparingInt(Delivery::attempt));
         List<Delivery> distinct = new ArrayList<>(deliveries.size());
         long previous = -1;
         for (Delivery one : deliveries) {
@@ -175,6 +193,7 @@ final class ShareWorker implements WorkerListener {
                 deliveries.forEach(one -> one.memory().close());
             } else {
                 arrived.addAll(deliveries);
+                hadRecords = true;
                 onDelivery.run();
             }
         });

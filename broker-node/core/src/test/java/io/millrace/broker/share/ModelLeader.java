@@ -129,7 +129,7 @@ final class ModelLeader {
         private final UUID topic;
         private final Object consumer;
         private final WorkerListener line;
-        private int credit;
+        int credit;
 
         Worker(UUID topic, Object consumer, WorkerListener line) {
             this.topic = topic;

@@ -2,6 +2,7 @@ package io.millrace.broker.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.share.ModelLeader.Message;
@@ -22,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /**
  * Share sessions as the workers of two queues, while writes fail, leases expire and connections break. A record has one
@@ -64,6 +66,22 @@ class ShareSessionModelTest {
         }
         assertThat(leader.messages).allMatch(ShareSessionModelTest::isFinished);
         assertThat(leader.memory).isEmpty();
+    }
+
+    @Test
+    void aTopicWithRecordsGetsMoreCreditThanAnIdleOne() {
+        Client client = new Client();
+        Map<UUID, ShareSession.Source> sources = Maps.toMap(TOPICS, client::source);
+        sources.values().iterator().next().partitions().addAll(List.of(0, 1));
+        for (List<Integer> expected : List.of(List.of(3, 3), List.of(4, 2))) {
+            requests.add(client.session.exchange(sources, Map.of(), 6, 1 << 20));
+            while (!leader.calls.isEmpty()) {
+                runOne();
+            }
+            assertThat(leader.workers).extracting(worker -> worker.credit).isEqualTo(expected);
+            client.session.endWait();
+            quiesce();
+        }
     }
 
     private static boolean isFinished(Message one) {
@@ -151,10 +169,13 @@ class ShareSessionModelTest {
                                 answered(one, kind, !result.faults().containsKey(one.partition)));
                         assertThat(fetched.containsAll(result.records().keySet()))
                                 .isTrue();
-                        assertThat(result.records().values().stream()
-                                        .mapToInt(List::size)
-                                        .sum())
-                                .isLessThanOrEqualTo(most);
+                        List<Delivery> all = result.records().values().stream()
+                                .flatMap(List::stream)
+                                .toList();
+                        assertThat(all).hasSizeLessThanOrEqualTo(most);
+                        assertThat(all)
+                                .as("a last delivery is alone")
+                                .noneMatch(one -> all.size() > 1 && one.failures() == ModelLeader.MAX_FAILURES - 1);
                         result.records().forEach(this::receive);
                         isWaiting = false;
                     }));
@@ -162,7 +183,11 @@ class ShareSessionModelTest {
 
         private ShareSession.Source source(UUID topic) {
             return new ShareSession.Source(
-                    topic, ModelLeader.LEASE_NANOS, new HashSet<>(), line -> leader.new Worker(topic, this, line));
+                    topic,
+                    ModelLeader.LEASE_NANOS,
+                    ModelLeader.MAX_FAILURES,
+                    new HashSet<>(),
+                    line -> leader.new Worker(topic, this, line));
         }
 
         /** Chooses most of the received records, and sometimes one of another consumer. */

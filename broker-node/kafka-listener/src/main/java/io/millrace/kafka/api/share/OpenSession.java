@@ -178,6 +178,7 @@ final class OpenSession {
         return new ShareSession.Source(
                 queue.id(),
                 TimeUnit.MILLISECONDS.toNanos(lockMillis),
+                queue.settings().maxFailures(),
                 new HashSet<>(),
                 worker -> core.core()
                         .queues()
