@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
-import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.replication.state.row.GroupRow;
 import io.millrace.replication.state.row.GroupSettingsRow;
 import io.millrace.replication.state.row.MembersRow;
@@ -128,11 +127,6 @@ class ClassicRulesTest {
         assertThat(rows.get(Family.COORDINATOR, GroupSettingsRow.key(GROUP)))
                 .asHexString()
                 .isEqualTo("01000161000131000163000133");
-        var command = new ShardCommand.PutGroupSettings(new UUID(1, 2), Map.of("a", "1"));
-        assertThat(CommandTypes.encode(command).toByteArray())
-                .asHexString()
-                .isEqualTo("9A011A0A100000000000000001000000000000000212060A0161120131");
-        assertThat(CommandTypes.decode(CommandTypes.encode(command))).isEqualTo(command);
 
         execute(new ShardCommand.DropGroup(GROUP));
         assertRefused(execute(new ShardCommand.PutGroupSettings(GROUP, Map.of("a", "1"))), ErrorCode.UNKNOWN_GROUP);

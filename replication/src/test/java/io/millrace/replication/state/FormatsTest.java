@@ -171,6 +171,8 @@ class FormatsTest {
                                     new ShardCommand.StoredPosition(Histories.partition(2), 0, -1, ""))),
                     new ShardCommand.DropPositions(GROUP, List.of(Histories.partition(1)))));
 
+    private static final ShardCommand<?> SETTINGS = new ShardCommand.PutGroupSettings(new UUID(1, 2), Map.of("a", "1"));
+
     private static final MembersRow.Stored STORED_MEMBERS = new MembersRow.Stored(7, 2, new byte[] {1, 2, 3});
 
     private static final Cleaning CLEANED = new Cleaning(3, 300, 123_456, 1_700_000_000_000_000L, 280, 77);
@@ -388,9 +390,18 @@ class FormatsTest {
     }
 
     @Test
+    void groupSettingsKeepTheirBytes() {
+        assertThat(CommandTypes.encode(SETTINGS).toByteArray())
+                .asHexString()
+                .isEqualTo("9A011A0A100000000000000001000000000000000212060A0161120131");
+        assertThat(CommandTypes.decode(CommandTypes.encode(SETTINGS))).isEqualTo(SETTINGS);
+    }
+
+    @Test
     void coversEveryCommand() {
-        assertThat(Stream.of(HEADER, CLEANING, TRIM, ON_QUEUES, MEMBERS)
-                        .flatMap(header -> header.commands().stream())
+        Stream<ShardCommand<?>> inHeaders =
+                Stream.of(HEADER, CLEANING, TRIM, ON_QUEUES, MEMBERS).flatMap(header -> header.commands().stream());
+        assertThat(Stream.concat(inHeaders, Stream.of(SETTINGS))
                         .map(Object::getClass)
                         .distinct())
                 .containsExactlyInAnyOrderElementsOf(Arrays.stream(ShardCommand.class.getPermittedSubclasses())
