@@ -9,6 +9,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from datetime import datetime
 
 from .clusters import BENCHMARKS, HOME, Cluster
 
@@ -72,8 +73,8 @@ class Load:
         first, *_, total = (line.split(", ") for line in done.stdout.splitlines() if line.count(", ") == 6)
         if int(total[5]) < count:
             raise SystemExit(f"The share consumer of {turn.cluster.title} received {total[5]} of {count} records.")
-        join_millis = int(first[6].split()[0])
-        return {"rate": float(total[4]), "steady_rate": int(total[5]) * 1000 / (int(total[6]) - join_millis)}
+        began, ended = (datetime.strptime(line[1], "%Y-%m-%d %H:%M:%S:%f").timestamp() for line in (first, total))
+        return {"rate": float(total[4]), "steady_rate": int(total[5]) / (ended - began)}
 
     def _on_topic(self, turn: Turn, command: str, **parameters: int) -> Figures:
         return self._call(
