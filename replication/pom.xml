@@ -86,6 +86,7 @@
                 <include>io/millrace/replication/ShardRig*</include>
                 <include>io/millrace/replication/HeldLog*</include>
                 <include>io/millrace/replication/TestBatches*</include>
+                <include>io/millrace/replication/write/SteppedShard*</include>
               </includes>
             </configuration>
           </execution>
