@@ -51,6 +51,9 @@ class TransactionCommandsTest {
                             assertThat(run(millrace, 0, "transaction describe " + name)
                                             .out())
                                     .contains(name + "/0");
+                            assertThat(run(millrace, 0, "topic describe -o json " + name)
+                                            .out())
+                                    .contains("\"logEnd\" : 1", "\"lastStableOffset\" : 0");
                             Map.of(
                                             "topic describe ",
                                             "last stable offset at 0",

@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.NumberedCalls;
@@ -16,6 +17,7 @@ import io.millrace.v1.RecordHeader;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -110,17 +112,22 @@ final class AtomicWrites {
         return stored;
     }
 
-    static PublishRecord message(ProducerRecord record) {
+    private static PublishRecord message(ProducerRecord record) {
+        return message(record, UnsafeByteOperations::unsafeWrap);
+    }
+
+    /** @param bytes copies or wraps an array */
+    static PublishRecord message(ProducerRecord record, Function<byte[], ByteString> bytes) {
         PublishRecord.Builder message = PublishRecord.newBuilder();
         byte @Nullable [] key = record.key();
         byte @Nullable [] value = record.value();
         Integer partition = record.partition();
         Long timestamp = record.timestampMillis();
         if (key != null) {
-            message.setKey(UnsafeByteOperations.unsafeWrap(key));
+            message.setKey(bytes.apply(key));
         }
         if (value != null) {
-            message.setValue(UnsafeByteOperations.unsafeWrap(value));
+            message.setValue(bytes.apply(value));
         }
         if (partition != null) {
             message.setPartition(partition);
@@ -132,7 +139,7 @@ final class AtomicWrites {
             RecordHeader.Builder one = RecordHeader.newBuilder().setKey(header.key());
             byte @Nullable [] headerValue = header.value();
             if (headerValue != null) {
-                one.setValue(UnsafeByteOperations.unsafeWrap(headerValue));
+                one.setValue(bytes.apply(headerValue));
             }
             message.addHeaders(one);
         }

@@ -369,7 +369,7 @@ final class GroupAllotment implements PartitionSource {
             if (share == null || mark == null || share.duty.epoch() != commit.ownerEpoch()) {
                 return;
             }
-            if (done.contains(partition)) {
+            if (done.contains(partition) || blocksRelease(share, refused.get(partition))) {
                 share.committed = mark;
             } else if (refused.get(partition) instanceof FencedException fence) {
                 onFenced(partition, share, fence);
@@ -380,6 +380,14 @@ final class GroupAllotment implements PartitionSource {
                 nextUrgentNanos = nanos.getAsLong() + RETRY_NANOS;
             }
         });
+    }
+
+    /**
+     * Whether the last commit of a revoked partition can never succeed, for example because a transaction with an unknown
+     * outcome has committed a higher offset. The next owner starts at the stored offset.
+     */
+    private static boolean blocksRelease(Share share, @Nullable MillraceException refusal) {
+        return share.state == State.ENDING && refusal != null && refusal.code() == ErrorCode.INVALID_POSITION;
     }
 
     private void onFenced(TopicPartition partition, Share share, FencedException fence) {

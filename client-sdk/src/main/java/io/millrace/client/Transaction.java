@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import com.google.protobuf.ByteString;
 import io.millrace.v1.CommitPart;
 import io.millrace.v1.TransactionAck;
 import io.millrace.v1.TransactionRecords;
@@ -29,8 +30,8 @@ public final class Transaction {
     }
 
     /**
-     * Adds a record for any topic. Records are buffered, and sent when 1 MiB is reached or at the commit; do not modify
-     * their arrays until then. A record must be smaller than 4 MiB.
+     * Adds a record for any topic. Records are buffered, and sent when 1 MiB is reached or at the commit. The arrays
+     * are copied, so they can be reused. A record must be smaller than 4 MiB.
      *
      * @throws MillraceException if the transaction has failed; it cannot commit, even if the exception is caught
      */
@@ -38,7 +39,7 @@ public final class Transaction {
         ProducerRecord sent = interceptors.onSend(record);
         TransactionRecords one = TransactionRecords.newBuilder()
                 .setTopic(sent.topic())
-                .addRecords(AtomicWrites.message(sent))
+                .addRecords(AtomicWrites.message(sent, ByteString::copyFrom))
                 .build();
         reserve(one.getSerializedSize() + (long) OVERHEAD_BYTES * sent.headers().size())
                 .addRecords(one);

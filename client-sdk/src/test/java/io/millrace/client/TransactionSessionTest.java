@@ -7,13 +7,17 @@ import io.millrace.client.transport.TransactionCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.time.Time;
 import io.millrace.v1.EndTransactionResponse;
 import io.millrace.v1.InitTransactionsResponse;
+import io.millrace.v1.TransactionAck;
 import io.millrace.v1.WriteTransactionRequest;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -68,6 +72,31 @@ class TransactionSessionTest {
         assertThatThrownBy(() -> write(true, LOST, Fault.of(ErrorCode.PRODUCER_FENCED, "", "")))
                 .isInstanceOf(IndeterminateException.class);
         assertThatThrownBy(session::reset).isInstanceOf(FencedException.class);
+    }
+
+    @Test
+    void aSlowTransactionCountsAgainstItsMessageOnlyIfTheBrokerAbortedIt() {
+        AtomicLong nanos = new AtomicLong();
+        try (FakeBroker broker = new FakeBroker(new FakeState());
+                MillraceClient client = Millrace.connect(broker.address())) {
+            TransactionalWork work = new TransactionalWork(
+                    TransactionAck.getDefaultInstance(),
+                    List.of(new Transactions(session, new Interceptors(List.of(), nanos::get), client.positions())),
+                    (transaction, messages) ->
+                            nanos.addAndGet(Duration.ofSeconds(2).toNanos()),
+                    Duration.ofSeconds(1),
+                    Time.of(InstantSource.system(), nanos::get));
+            List<QueueMessage> one = List.of(new QueueMessage("in", 0, 0, 1, 0, 0, null, null, List.of(), ""));
+
+            responses.addAll(List.of(Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", ""), ended(false)));
+            assertThatThrownBy(() -> work.handle(one))
+                    .isInstanceOfSatisfying(
+                            RetryAfterException.class,
+                            e -> assertThat(e.isFailure()).isFalse());
+
+            responses.addAll(List.of(Fault.of(ErrorCode.TRANSACTION_ABORTED, "", ""), ended(false)));
+            assertThatThrownBy(() -> work.handle(one)).isInstanceOf(TransactionAbortedException.class);
+        }
     }
 
     @Test

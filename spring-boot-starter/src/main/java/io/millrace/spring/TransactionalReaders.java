@@ -12,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -19,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a transactional handler of topics. Each thread is a member of the group, and handles the records of one poll in
- * one transaction, which it repeats until it commits. All threads stop if one is fenced. Thread safe.
+ * one transaction, which it repeats until it commits. All threads stop if one is fenced or cannot read on.
+ * Thread safe.
  */
 final class TransactionalReaders implements HandlerContainer.Running {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionalReaders.class);
@@ -31,7 +33,7 @@ final class TransactionalReaders implements HandlerContainer.Running {
     private final HandlerMethod handler;
     private final ExecutorService threads;
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private volatile @Nullable MillraceException fenced;
+    private volatile @Nullable MillraceException fatal;
 
     private TransactionalReaders(String name, HandlerMethod handler, int count) {
         this.name = name;
@@ -71,17 +73,19 @@ final class TransactionalReaders implements HandlerContainer.Running {
     }
 
     private boolean step(Transactions producer, Consumer consumer) {
+        AtomicBoolean hasRead = new AtomicBoolean();
         try {
             producer.run(consumer, POLL, (transaction, records) -> {
+                hasRead.set(true);
                 for (ConsumerRecord record : records) {
                     handler.call(transaction, record, record.key(), record.value());
                 }
             });
             return true;
         } catch (Exception e) {
-            if (e instanceof MillraceException known && known.code() == ErrorCode.PRODUCER_FENCED) {
+            if (e instanceof MillraceException known && isFatal(known.code(), hasRead.get())) {
                 LOG.error("Stopping handler {}: {}", name, e.getMessage());
-                fenced = known;
+                fatal = known;
                 stopping.countDown();
             } else {
                 LOG.warn("A transaction of handler {} failed; will retry", name, e);
@@ -90,10 +94,16 @@ final class TransactionalReaders implements HandlerContainer.Running {
         }
     }
 
+    /** A poll does not recover from a permanent error, such as lost records. */
+    private static boolean isFatal(ErrorCode code, boolean hasRead) {
+        boolean isTemporary = code.isRetryable() || code == ErrorCode.TRANSACTION_ABORTED;
+        return code == ErrorCode.PRODUCER_FENCED || !(hasRead || isTemporary);
+    }
+
     @Override
     public boolean await(Duration timeout) throws InterruptedException {
         boolean isOver = threads.awaitTermination(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        MillraceException failure = fenced;
+        MillraceException failure = fatal;
         if (failure != null) {
             throw failure;
         }

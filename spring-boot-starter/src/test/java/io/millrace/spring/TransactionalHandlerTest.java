@@ -4,13 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.client.Consumer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
+import io.millrace.client.StartAt;
+import io.millrace.client.TopicPartition;
 import io.millrace.client.Transaction;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -92,6 +96,25 @@ class TransactionalHandlerTest {
             assertThat(millrace.client().queues().dead(millrace.name("in"), 1)).isEmpty();
             assertThat(results).containsExactly("a");
         });
+    }
+
+    @Test
+    void aHandlerStopsIfItsUnreadRecordsWereDeleted(Sandbox millrace) {
+        ApplicationContextRunner runner = application(millrace, "second");
+        TopicPartition partition = new TopicPartition(millrace.name("middle"), 0);
+        send(millrace, millrace.name("sender"), "middle");
+        try (Consumer consumer = millrace.client().newConsumer()) {
+            consumer.claim(millrace.name("group"), List.of(partition), StartAt.start());
+            consumer.commit();
+        }
+        millrace.client().admin().trimTopic(partition.topic(), Map.of(0, 1L));
+
+        runner.run(application -> await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(application
+                                .getBean(HandlerContainer.class)
+                                .failures()
+                                .values())
+                        .anyMatch(why -> why.contains("OFFSET_OUT_OF_RANGE"))));
     }
 
     @Test

@@ -121,12 +121,48 @@ final class NativeTransactionTest {
 
     @Test
     void aLargeTransactionKeepsItsOrderAcrossRequestsAndBatches() {
-        client.admin().createTopic(NewTopic.of(id, 1).configuredBy(Map.of("max.batch.bytes", "200000")));
+        client.admin().createTopic(NewTopic.of(id, 1).configuredBy(Map.of("max.batch.bytes", "1024")));
         List<String> values = IntStream.range(0, 30_000)
-                .mapToObj(i -> i + "x".repeat(i < 60 ? 10_000 : 0))
+                .mapToObj(i -> i + "x".repeat(i < 100 ? 500 : 0))
                 .toList();
         client.transactions(id, LONG).run(tx -> values.forEach(one -> tx.send(record(id, one))));
         SOON.until(() -> committed(client, id).equals(values));
+    }
+
+    @Test
+    void anArrayCanBeReusedAfterTheSend() {
+        byte[] value = {'a'};
+        client.transactions(id).run(tx -> {
+            tx.send(ProducerRecord.of(out, value));
+            value[0] = 'b';
+            tx.send(ProducerRecord.of(out, value));
+        });
+
+        awaitValues(out, "a", "b");
+    }
+
+    @Test
+    void aMemberBehindItsCommittedOffsetReleasesThePartition() {
+        try (Consumer first = client.newConsumer();
+                Consumer second = client.newConsumer()) {
+            first.join(id, StartAt.start(), out);
+            SOON.until(() -> first.poll(POLL).isEmpty() && first.assignment().size() == 2);
+            first.pause(first.assignment());
+            for (TopicPartition partition : first.assignment()) {
+                ProducerRecord one = record(out, "a").toPartition(partition.partition());
+                client.transactions(id).run(tx -> List.of(one, one).forEach(tx::send));
+                first.commit(Map.of(partition, 2L));
+                first.seek(partition, 1); // as after an unknown outcome
+            }
+
+            second.join(id, StartAt.start(), out);
+
+            SOON.until(() -> {
+                assertThat(first.poll(POLL)).isEmpty();
+                assertThat(second.poll(POLL)).isEmpty();
+                return second.assignment().size() == 1;
+            });
+        }
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.millrace.fields.FieldText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.RecordComponent;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,15 @@ public final class RecordJson {
             throw new IllegalStateException("failed to write to an in-memory buffer", e);
         }
         return text.toString();
+    }
+
+    /** Returns the components of a record by name, in a map to which a command can add fields. */
+    public static Map<String, @Nullable Object> fields(Record record) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        for (RecordComponent component : record.getClass().getRecordComponents()) {
+            fields.put(component.getName(), read(component, record));
+        }
+        return fields;
     }
 
     static void write(JsonGenerator json, @Nullable Object value) throws IOException {

@@ -5,8 +5,10 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Words;
 import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.RecordJson;
 import io.millrace.cli.output.Table;
 import io.millrace.cli.transaction.TransactionNotes;
+import io.millrace.client.FoundOffset;
 import io.millrace.client.GroupSummary;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.PartitionDescription;
@@ -45,12 +47,32 @@ final class TopicDescribeCommand extends ListingCommand {
     protected ExitCode run(MillraceClient client) {
         TopicDescription topic = client.admin().describeTopic(name);
         if (isForScripts()) {
-            printValue(topic);
+            Map<Integer, FoundOffset> ends = TransactionNotes.ends(client, topic);
+            Map<String, @Nullable Object> fields = RecordJson.fields(topic);
+            fields.put(
+                    "partitions",
+                    topic.partitions().stream()
+                            .map(one -> withStableOffset(one, ends.get(one.partition())))
+                            .toList());
+            printValue(fields);
         } else {
             show(topic, names(client, topic));
-            TransactionNotes.stableOffsets(client, topic).forEach(this::printError);
+            TransactionNotes.heldOffsets(client, topic).forEach(this::printError);
         }
         return ExitCode.OK;
+    }
+
+    /** @param end read after the description; null: the partition is empty, or the lookup failed */
+    private static Object withStableOffset(PartitionDescription partition, @Nullable FoundOffset end) {
+        Long stable = null;
+        if (end != null) {
+            stable = Math.min(end.offset(), partition.logEnd());
+        } else if (partition.leader() >= 0 && partition.logStart() == partition.logEnd()) {
+            stable = partition.logEnd();
+        }
+        Map<String, @Nullable Object> fields = RecordJson.fields(partition);
+        fields.put("lastStableOffset", stable);
+        return fields;
     }
 
     /** Returns the names of the groups for which expired records are kept, by group id. */

@@ -1,6 +1,7 @@
 package io.millrace.cli.transaction;
 
 import io.millrace.cli.output.Figures;
+import io.millrace.client.FoundOffset;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.StartAt;
@@ -10,6 +11,7 @@ import io.millrace.client.TransactionAdmin;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -39,22 +41,26 @@ public final class TransactionNotes {
     }
 
     /** Shows the last stable offset of each partition in which it is below the log end. */
-    public static List<String> stableOffsets(MillraceClient client, TopicDescription topic) {
+    public static List<String> heldOffsets(MillraceClient client, TopicDescription topic) {
+        return ends(client, topic).entrySet().stream()
+                .filter(one -> one.getValue().offset() < one.getValue().logEnd())
+                .map(one -> "partition " + one.getKey() + ": an open transaction holds the last stable offset at "
+                        + Figures.count(one.getValue().offset()))
+                .toList();
+    }
+
+    /** Returns the last stable offset and the log end of each partition that has a leader and records. */
+    public static Map<Integer, FoundOffset> ends(MillraceClient client, TopicDescription topic) {
         List<TopicPartition> filled = topic.partitions().stream()
                 .filter(one -> one.leader() >= 0 && one.logEnd() > one.logStart())
                 .map(one -> new TopicPartition(topic.name(), one.partition()))
                 .toList();
         try {
-            return new TreeMap<>(client.admin().offsets(filled, StartAt.end()))
-                    .entrySet().stream()
-                            .filter(one ->
-                                    one.getValue().offset() < one.getValue().logEnd())
-                            .map(one -> "partition " + one.getKey().partition()
-                                    + ": an open transaction holds the last stable offset at "
-                                    + Figures.count(one.getValue().offset()))
-                            .toList();
+            Map<Integer, FoundOffset> ends = new TreeMap<>();
+            client.admin().offsets(filled, StartAt.end()).forEach((one, end) -> ends.put(one.partition(), end));
+            return ends;
         } catch (MillraceException e) {
-            return List.of(); // the user may lack the right to read offsets
+            return Map.of(); // the user may lack the right to read offsets
         }
     }
 

@@ -107,7 +107,10 @@ public record NativeTransactions(
                     resource,
                     "Nothing was committed: the transaction was aborted by its timeout, an operator or a failed write.");
         }
-        String message = "Nothing was committed: " + cause.message();
+        String message = "Nothing was committed: "
+                + (cause.effect() == Effect.UNKNOWN && cause.code() != ErrorCode.INTERNAL
+                        ? "a write did not complete (" + cause.code() + "). Run the transaction again."
+                        : cause.message());
         if (cause.effect() == Effect.NOT_WRITTEN && !cause.code().isRetryable()) {
             return new Fault(cause.code(), message, cause.resource(), Effect.NOT_WRITTEN, cause.detail());
         }

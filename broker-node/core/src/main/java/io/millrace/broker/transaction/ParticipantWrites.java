@@ -41,10 +41,13 @@ import java.util.stream.Collectors;
 
 /**
  * Stores the records, offsets and acks of native transactions at the leaders of their partitions. The batches have no
- * sequences, so a partition has one in flight, which is repeated only if it was certainly not written. Thread safe; does
+ * sequences, so a batch is repeated only if it was certainly not written. Thread safe; does
  * not block.
  */
 public final class ParticipantWrites {
+    /** For each partition. One at a time would exceed the deadline in a topic with small batches. */
+    private static final int BATCHES_AT_ONCE = 64;
+
     private final Partitions partitions;
     private final Appends appends;
     private final ShardCalls calls;
@@ -117,7 +120,7 @@ public final class ParticipantWrites {
                 });
     }
 
-    /** Sends the next batch of each partition in one call, until all are stored or some fail. Blocks. */
+    /** Sends the next batches of each partition in one call, until all are stored or some fail. Blocks. */
     private List<Fault> appendAll(
             int shard,
             AppendInTransactionRequest header,
@@ -128,22 +131,38 @@ public final class ParticipantWrites {
         while (faults.isEmpty() && !unsent.isEmpty()) {
             AppendInTransactionRequest.Builder request = header.toBuilder();
             for (Map.Entry<PartitionId, Deque<ByteBuffer>> one : unsent) {
-                request.addBatchesBuilder()
-                        .setBatch(UnsafeByteOperations.unsafeWrap(one.getValue().element()))
-                        .getPartitionBuilder()
-                        .setTopicId(IdBytes.of(one.getKey().topic()))
-                        .setNumber(one.getKey().number());
+                one.getValue().stream()
+                        .limit(BATCHES_AT_ONCE)
+                        .forEach(batch -> request.addBatchesBuilder()
+                                .setBatch(UnsafeByteOperations.unsafeWrap(batch))
+                                .getPartitionBuilder()
+                                .setTopicId(IdBytes.of(one.getKey().topic()))
+                                .setNumber(one.getKey().number()));
             }
             AppendInTransactionResponse response =
                     leaders.call(shard, once, PeerServiceGrpc.getAppendInTransactionMethod(), request.build());
-            for (int i = 0; i < unsent.size(); i++) {
-                if (response.containsErrors(i)) {
-                    faults.add(FaultCodec.decode(response.getErrorsOrThrow(i)));
+            faults.addAll(removeStored(unsent.stream().map(Map.Entry::getValue).toList(), response));
+            unsent.removeIf(one -> one.getValue().isEmpty());
+        }
+        return faults;
+    }
+
+    /** Removes the batches that a call has stored from their partitions' queues, and returns the faults of the others. */
+    static List<Fault> removeStored(List<Deque<ByteBuffer>> unsent, AppendInTransactionResponse response) {
+        List<Fault> faults = new ArrayList<>();
+        int index = 0;
+        for (Deque<ByteBuffer> batches : unsent) {
+            boolean hasGap = false;
+            for (int end = index + Math.min(batches.size(), BATCHES_AT_ONCE); index < end; index++) {
+                if (response.containsErrors(index)) {
+                    faults.add(FaultCodec.decode(response.getErrorsOrThrow(index)));
+                    hasGap = true;
+                } else if (hasGap) {
+                    faults.add(Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "", "A batch overtook a refused one."));
                 } else {
-                    unsent.get(i).getValue().remove();
+                    batches.remove();
                 }
             }
-            unsent.removeIf(one -> one.getValue().isEmpty());
         }
         return faults;
     }
