@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  * Caches where reads ended within an extent, so that the next read need not search from the extent's start. Thread
  * safe; bounded: the oldest entries are discarded.
  *
- * <p>The cache is only a hint. An entry is a batch boundary as long as the extent is unchanged. The extent's length,
- * which is part of the key, shows that: it changes when records are removed.
+ * <p>The cache is only a hint. An entry is a batch boundary as long as the extent is unchanged. The key includes
+ * the extent's location, because a compaction can write other batches with the same base offset and length.
  */
 public final class ReadCursors {
     private static final int LIMIT = 4096;
 
-    private record Key(int partition, long baseOffset, int length, long offset) {}
+    private record Key(ExtentRow extent, long offset) {}
 
     @GuardedBy("this")
     private final Map<Key, Place> places = new LinkedHashMap<>() {
@@ -30,11 +30,11 @@ public final class ReadCursors {
     };
 
     public synchronized void remember(ExtentRow extent, Place place) {
-        places.put(new Key(extent.partition(), extent.baseOffset(), extent.length(), place.offset()), place);
+        places.put(new Key(extent, place.offset()), place);
     }
 
     @Nullable
     public synchronized Place startFor(ExtentRow extent, long offset) {
-        return places.get(new Key(extent.partition(), extent.baseOffset(), extent.length(), offset));
+        return places.get(new Key(extent, offset));
     }
 }
