@@ -160,7 +160,7 @@ public final class Reassignments implements Coordinator, AutoCloseable {
         }
     }
 
-    /** Runs a job. The next refresh starts it again if the metadata still asks for it. */
+    /** Runs a job. The next refresh starts it again if the metadata still requires it. */
     private void run(Job job, Executor pool, Runnable work, Runnable afterwards) {
         thread.offload(
                 pool,
