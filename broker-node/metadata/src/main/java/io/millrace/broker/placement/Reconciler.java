@@ -310,8 +310,8 @@ public final class Reconciler {
     }
 
     /**
-     * A shard with two members needs both, so its second member waits until the third is ready too. It does not wait so
-     * long for a slower copy that its own would be outdated: the two would then take turns for ever.
+     * A shard with two members needs both, so its second member waits until the third is ready too. It stops waiting
+     * for a slower copy before its own is outdated: the two would otherwise take turns for ever.
      */
     private Next addPair(int id, Seen.Shard shard, Set<Seat> missing) {
         List<Seat> ready = new ArrayList<>();
