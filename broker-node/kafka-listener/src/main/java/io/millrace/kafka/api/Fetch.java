@@ -282,7 +282,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     private short epochError(Call call, FetchTopic wanted, FetchPartition partition) {
         UUID id = KafkaCore.id(wanted.topicId());
         Topic topic = id == null ? core.topic(call, wanted.topic()) : core.topic(call, id);
-        return Epochs.error(core, call, topic, partition.partition(), partition.currentLeaderEpoch());
+        return core.epochError(call, topic, partition.partition(), partition.currentLeaderEpoch());
     }
 
     private int bounded(int bytes) {

@@ -1,6 +1,7 @@
 package io.millrace.kafka.api;
 
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.config.BrokerConfig;
@@ -15,6 +16,7 @@ import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.metrics.ApiTimes;
 import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.settings.TopicSettings;
@@ -253,5 +255,26 @@ public record KafkaCore(
     /** Returns the topics of the client's namespace, sorted by name. */
     List<Topic> topics(Call call) {
         return image().topicsByName(call.caller().namespace());
+    }
+
+    /**
+     * Compares the leader epoch that a client knows with the current one. Returns no error for a topic that the client
+     * may not see: the request is then refused as for an unknown topic.
+     *
+     * @param known the epoch that the client knows; below 0: the request has none
+     */
+    short epochError(Call call, @Nullable Topic topic, int partition, int known) {
+        if (known < 0
+                || topic == null
+                || partition < 0
+                || partition >= topic.partitions().size()
+                || !call.caller().may(Operation.DESCRIBE, Resource.topic(topic.name()))) {
+            return KafkaError.NONE;
+        }
+        int current = led(topic, partition).epoch();
+        if (current == NONE || known == current) {
+            return KafkaError.NONE;
+        }
+        return known < current ? KafkaError.FENCED_LEADER_EPOCH : KafkaError.UNKNOWN_LEADER_EPOCH;
     }
 }

@@ -95,7 +95,7 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
             return response.setErrorCode(KafkaError.UNKNOWN_TOPIC_OR_PARTITION);
         }
         short epochError =
-                Epochs.error(core, call, core.topic(call, topic), wanted.partitionIndex(), wanted.currentLeaderEpoch());
+                core.epochError(call, core.topic(call, topic), wanted.partitionIndex(), wanted.currentLeaderEpoch());
         if (epochError != KafkaError.NONE) {
             return response.setErrorCode(epochError);
         }

@@ -56,8 +56,7 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
                 .setPartition(wanted.partition())
                 .setLeaderEpoch(KafkaCore.NONE)
                 .setEndOffset(KafkaCore.NONE);
-        short error =
-                Epochs.error(core, call, core.topic(call, topic), wanted.partition(), wanted.currentLeaderEpoch());
+        short error = core.epochError(call, core.topic(call, topic), wanted.partition(), wanted.currentLeaderEpoch());
         if (error != KafkaError.NONE) {
             return response.setErrorCode(error);
         }
