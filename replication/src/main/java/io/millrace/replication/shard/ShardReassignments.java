@@ -71,7 +71,7 @@ public final class ShardReassignments {
 
     /**
      * Begins to send partitions and slots to another shard. The caller drives the state, and closes it. A second state
-     * of a reassignment in the same term cancels it, because the target could not tell their imports apart.
+     * of a reassignment in the same term cancels it, because the target could not distinguish their imports.
      */
     public ReassignmentState export(
             long id,

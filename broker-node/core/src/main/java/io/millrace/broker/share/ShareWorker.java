@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * the session's thread, which owns the state.
  */
 final class ShareWorker implements WorkerListener {
-    /** So many settlements with a reason fit into one command. */
+    /** Maximum number of settlements with a reason that fit into one command. */
     private static final int SETTLEMENTS_AT_ONCE = 250;
 
     /** As in Kafka, the first two deliveries of a record are never sent alone, whatever the limit. */

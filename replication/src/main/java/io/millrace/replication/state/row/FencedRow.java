@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A partition in transit. It has no {@link PartitionRow}, so readers and commands do not find it.
  *
  * <p>Rows of PARTITIONS, version 1: {@code 'F' handle u32} → is complete u8, replacements i64, the value of a partition
- * row. {@code 'J' topic 16 B, number i32} → handle u32. The second row stays until the topic is deleted: it tells a
+ * row. {@code 'J' topic 16 B, number i32} → handle u32. The second row stays until the topic is deleted: it separates a
  * partition that has moved from one that does not exist.
  *
  * @param partition while it is incomplete, only the bounds and sums of the imported extents
