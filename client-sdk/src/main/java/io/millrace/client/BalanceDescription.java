@@ -32,7 +32,7 @@ public record BalanceDescription(
      * @param load relative to the mean of all shards, which is 1; -1 if the leader did not respond
      * @param bytesPerSecond the recent mean of appends
      * @param bytes the size of the records of one replica
-     * @param slots the number of coordination slots, to which groups and transactional ids are hashed
+     * @param slots the number of coordination slots, to which groups and transactional IDs are hashed
      */
     public record Shard(
             int id, String state, double load, double bytesPerSecond, long bytes, int partitions, int slots) {}

@@ -40,7 +40,7 @@ final class RightsTest {
     private static final short HANDSHAKE = 17;
     private static final short AUTHENTICATE = 36;
 
-    /** The codes of refusals: topic, group, cluster, transactional id, unknown topic id. */
+    /** The codes of refusals: topic, group, cluster, transactional ID, unknown topic id. */
     private static final List<Integer> REFUSALS = List.of(29, 30, 31, 53, 100);
 
     /** APIs that every user may call, or that need no login. Their responses contain only what the user may see. */

@@ -114,7 +114,7 @@ class ReassignedTransactionsIT {
                                 .toList())
                         .isEqualTo(idle.stream().map(ProducerEpoch::producerId).toList());
                 report(slots + " slots and all partitions moved with " + IDLE_IDS
-                        + " idle transactional ids: the output of " + outputs + " equals the " + written
+                        + " idle transactional IDs: the output of " + outputs + " equals the " + written
                         + " input records, and generations stayed");
             }
             brokers.verify();
@@ -142,7 +142,7 @@ class ReassignedTransactionsIT {
         List<ProducerEpoch> all = new ArrayList<>();
         Partitions routes = brokers.cluster.broker(1).broker.core().partitions();
         for (List<String> ids : Lists.partition(MovingCluster.numbers(IDLE_IDS), 500)) {
-            all.addAll(eventually("transactional ids")
+            all.addAll(eventually("transactional IDs")
                     .ignoreExceptions()
                     .until(
                             () -> ids.stream()

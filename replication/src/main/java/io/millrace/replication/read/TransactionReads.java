@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the state of transactions in a shard, as of the last applied entry. Thread safe. Faults: SHARD_UNAVAILABLE. */
 public record TransactionReads(GroupReads.Source source) {
-    /** A transactional id, and the participants of its active transaction. */
+    /** A transactional ID, and the participants of its active transaction. */
     public record Described(Transaction transaction, List<Participant> participants) {}
 
     /** @param firstOffset of the producer's open transaction; -1: none */

@@ -153,7 +153,7 @@ public final class ShardReassignments {
         }
     }
 
-    /** Throws if the slot of a group or transactional id is fenced. Does not block. */
+    /** Throws if the slot of a group or transactional ID is fenced. Does not block. */
     public void checkSlot(String name) {
         if (tenure(Slots.of(name)) == NOT_SERVED) {
             throw Fences.REFUSAL.fault(resource()).asException();

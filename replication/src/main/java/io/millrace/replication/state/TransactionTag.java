@@ -3,7 +3,7 @@ package io.millrace.replication.state;
 /**
  * The transaction that a write belongs to.
  *
- * @param id the transactional id, with its namespace
+ * @param id the transactional ID, with its namespace
  * @param number counts the transactions of the id, from 1
  */
 public record TransactionTag(String id, long number) {

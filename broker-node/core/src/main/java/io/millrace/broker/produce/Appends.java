@@ -299,8 +299,8 @@ public record Appends(
             throw new InvalidBatchException(
                     ErrorCode.INVALID_BATCH,
                     isInTransaction
-                            ? "The request has a transactional id, but the batch is not transactional"
-                            : "The batch is transactional, but the request has no transactional id");
+                            ? "The request has a transactional ID, but the batch is not transactional"
+                            : "The batch is transactional, but the request has no transactional ID");
         }
         if (isInTransaction) {
             checkAcceptsTransactions(config);

@@ -36,7 +36,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Serves the requests of transactional producers. It keeps no state: the home shard of a transactional id decides each
+ * Serves the requests of transactional producers. It keeps no state: the home shard of a transactional ID decides each
  * request when it applies its command. Thread safe; no method blocks, and faults are those of the returned futures.
  */
 public final class TransactionCoordinator {

@@ -30,7 +30,7 @@ public record TransactionInspector(Partitions partitions) {
     private static final int PAGE = 1_000;
 
     /**
-     * A transactional id as its caller knows it.
+     * A transactional ID as its caller knows it.
      *
      * @param startMillis date at which the last transaction began; -1: none has
      * @param ageMillis of the active transaction; -1: there is none

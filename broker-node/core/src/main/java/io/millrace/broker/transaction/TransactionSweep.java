@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the expired transactional ids and fences of a shard, and aborts hanging transactions: those that are open in a
+ * Deletes the expired transactional IDs and fences of a shard, and aborts hanging transactions: those that are open in a
  * partition, but not at their coordinator. The protocol leaves none, so that is a safeguard. Each run continues where
  * the last one stopped. Blocks; used by one thread at a time.
  */

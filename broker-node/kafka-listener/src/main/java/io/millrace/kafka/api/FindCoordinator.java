@@ -16,7 +16,7 @@ import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 
-/** Returns the broker that leads the home shard of a group or a transactional id. Writes nothing. */
+/** Returns the broker that leads the home shard of a group or a transactional ID. Writes nothing. */
 record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorRequestData> {
     private static final byte GROUP = 0;
     private static final byte TRANSACTION = 1;
@@ -78,7 +78,7 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
                 return found.setErrorCode(KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
                         .setErrorMessage(
                                 e.fault().code() == ErrorCode.NOT_AUTHORIZED
-                                        ? "The user is not authorized to describe this transactional id."
+                                        ? "The user is not authorized to describe this transactional ID."
                                         : e.fault().message());
             }
         } else if (!call.caller().mayOrReport(Operation.DESCRIBE, Resource.group(key))) {

@@ -45,7 +45,7 @@ record InitProducerId(KafkaCore core) implements Api.Handler<InitProducerIdReque
 
     /**
      * Returns one code for all temporary faults, after which producers retry. After the other codes Java's producer
-     * looks for a transaction coordinator, and fails because it has no transactional id.
+     * looks for a transaction coordinator, and fails because it has no transactional ID.
      */
     private static short code(Throwable failure) {
         short code = ErrorTable.code(Waiting.faultOf(failure, "").code(), ErrorTable.Family.GROUP, false);

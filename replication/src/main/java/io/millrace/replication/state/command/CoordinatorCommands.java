@@ -23,7 +23,7 @@ import io.millrace.storage.Rows;
 import java.util.List;
 
 /**
- * The decisions of the transaction coordinator. They are made at apply in the home shard of a transactional id, so a
+ * The decisions of the transaction coordinator. They are made at apply in the home shard of a transactional ID, so a
  * former leader can neither decide an outcome nor fence a producer.
  */
 final class CoordinatorCommands {
@@ -33,11 +33,11 @@ final class CoordinatorCommands {
 
     private static final Refused UNKNOWN = new Refused(
             ErrorCode.UNKNOWN_TRANSACTION,
-            "the transactional id is unknown or has expired; start a new producer",
+            "the transactional ID is unknown or has expired; start a new producer",
             null);
     private static final Refused FENCED = new Refused(
             ErrorCode.PRODUCER_FENCED,
-            "the producer is fenced: its transaction has timed out, or a newer producer uses its transactional id",
+            "the producer is fenced: its transaction has timed out, or a newer producer uses its transactional ID",
             null);
     private static final Refused ENDING = new Refused(
             ErrorCode.TRANSACTION_NOT_READY, "the previous transaction is still being completed; retry", null);
@@ -52,7 +52,7 @@ final class CoordinatorCommands {
             if (TransactionRows.counts(context.rows()).ids() >= MAX_IDS) {
                 return new Refused(
                         ErrorCode.TRANSACTION_LIMIT_EXCEEDED,
-                        "the shard has " + MAX_IDS + " transactional ids; reuse ids, or lower limits.producer-expiry",
+                        "the shard has " + MAX_IDS + " transactional IDs; reuse IDs, or lower limits.producer-expiry",
                         null);
             }
             known = Transaction.unused(command.id());
@@ -197,7 +197,7 @@ final class CoordinatorCommands {
 
     private static CommandResult change(Transaction transaction, State state, ApplyContext context) {
         if (transaction.current().isNone()) {
-            return new Refused(ErrorCode.SESSION_EXPIRED, "the transactional id needs a new producer id", null);
+            return new Refused(ErrorCode.SESSION_EXPIRED, "the transactional ID needs a new producer ID", null);
         }
         Transaction next = transaction.in(state, context.timeMicros());
         TransactionRows.put(context.rows(), next);

@@ -133,7 +133,7 @@ public final class Fences {
                 && Objects.requireNonNull(RULES.get(command.getClass())).test(command, this);
     }
 
-    /** Returns whether the slot of a group's name or a transactional id is fenced. */
+    /** Returns whether the slot of a group's name or a transactional ID is fenced. */
     public boolean slot(String name) {
         return state.fences(name);
     }

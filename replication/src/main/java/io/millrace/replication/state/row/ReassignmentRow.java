@@ -51,7 +51,7 @@ public record ReassignmentRow(
         }
     }
 
-    /** Returns whether the shard refuses a group or a transactional id. */
+    /** Returns whether the shard refuses a group or a transactional ID. */
     public boolean fences(String name) {
         return fencedSlots.get(Slots.of(name));
     }

@@ -1,6 +1,6 @@
 package io.millrace.replication.state.row;
 
-/** Maps the names of groups and transactional ids to slots. The cluster's metadata assigns each slot a home shard. */
+/** Maps the names of groups and transactional IDs to slots. The cluster's metadata assigns each slot a home shard. */
 public final class Slots {
     public static final int COUNT = 1024;
 

@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of COORDINATOR for transactional ids, version 1.
+ * Rows of COORDINATOR for transactional IDs, version 1.
  *
  * <ul>
  * <li>{@code 'T' slot u16, id} → current and previous producer (id i64, epoch i16), timeout i32, state u8; of the last

@@ -1,7 +1,7 @@
 package io.millrace.replication.state.transaction;
 
 /**
- * A transactional id and its last transaction, as the home shard stores them.
+ * A transactional ID and its last transaction, as the home shard stores them.
  *
  * @param id with its namespace
  * @param current the only producer that may write

@@ -13,19 +13,19 @@ import java.util.UUID;
 
 /**
  * The commands of transactions. Pending offsets, acks and {@link WriteMarkers} go to the shards of participants, the
- * others to the home shard of the transactional id.
+ * others to the home shard of the transactional ID.
  *
  * <p>A {@code spareId} is an unused producer id, or {@link ProducerEpoch#NO_ID}. A command that needs one and has none
  * is refused with SESSION_EXPIRED.
  */
 public sealed interface TransactionCommand<R extends CommandResult> extends ShardCommand.Transactional<R> {
-    /** Maximum size of a transactional id in UTF-8, without its namespace. */
+    /** Maximum size of a transactional ID in UTF-8, without its namespace. */
     int MAX_ID_BYTES = 1_024;
 
     /** Maximum number of partitions in one command, so that it fits into the header of an entry. */
     int PARTITIONS_AT_ONCE = 500;
 
-    /** A command about one transactional id. */
+    /** A command about one transactional ID. */
     sealed interface OnId<R extends CommandResult> extends TransactionCommand<R> {
         String id();
 
@@ -35,7 +35,7 @@ public sealed interface TransactionCommand<R extends CommandResult> extends Shar
         }
     }
 
-    /** The transactional id after a command. */
+    /** The transactional ID after a command. */
     record TransactionChanged(Transaction transaction) implements CommandResult {}
 
     /**

@@ -48,7 +48,7 @@ public final class ProduceTransaction {
         if (!batch.isTransactional() || own.isNone() || !(places.isEmpty() || own.equals(producer))) {
             throw new InvalidBatchException(
                     ErrorCode.INVALID_BATCH,
-                    "All batches of a request with a transactional id must be transactional, and have the same"
+                    "All batches of a request with a transactional ID must be transactional, and have the same"
                             + " producer id and epoch.");
         }
         producer = own;

@@ -74,7 +74,7 @@ record AddToTransaction(KafkaCore core) {
 
     /** Adds no participant: offsets are stored with their partitions, which TxnOffsetCommit names. */
     CompletableFuture<AddOffsetsToTxnResponseData> offsets(AddOffsetsToTxnRequestData request, Call call) {
-        // As in Kafka, a missing right to the transactional id takes precedence.
+        // As in Kafka, a missing right to the transactional ID takes precedence.
         boolean isDenied = call.caller().may(Operation.WRITE, Resource.transaction(request.transactionalId()))
                 && !call.caller().mayOrReport(Operation.READ, Resource.group(request.groupId()));
         CompletableFuture<Short> outcome = isDenied

@@ -43,7 +43,7 @@ final class SimulatedCluster {
             new PartitionId(BESIDE, 0),
             new PartitionId(SCRATCH, 0));
 
-    /** Of groups and transactional ids. The first two share a slot. */
+    /** Of groups and transactional IDs. The first two share a slot. */
     static final List<String> NAMES = List.of("Aa", "BB", "c");
 
     private static final int FAULTY_TICKS = 250;
