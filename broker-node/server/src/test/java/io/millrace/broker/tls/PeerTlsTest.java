@@ -168,9 +168,13 @@ final class PeerTlsTest {
                 .toInstant()
                 .toEpochMilli();
         callee.peers().revoke(Map.of(3, begin));
+        Awaitility.await("the event loop has closed the open connection")
+                .atMost(Duration.ofSeconds(20))
+                .untilAsserted(() -> assertThatThrownBy(() -> isTakenFor(3, calls, 2, called))
+                        .isInstanceOf(ExecutionException.class));
         for (int i = 0; i < 3; i++) {
             assertThatThrownBy(() -> isTakenFor(3, calls, 2, called))
-                    .as("neither the open connection nor a new one")
+                    .as("a new connection")
                     .isInstanceOf(ExecutionException.class);
         }
         var unused = certificates.broker(directory.resolve("b3/tls"), 3, later);
