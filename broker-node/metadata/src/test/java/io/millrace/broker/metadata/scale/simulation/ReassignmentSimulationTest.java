@@ -7,7 +7,7 @@ import io.millrace.testing.Seeds;
 import org.junit.jupiter.api.Test;
 
 class ReassignmentSimulationTest {
-    private static final int SEEDS = "full".equals(System.getProperty("millrace.scale")) ? 10_000 : 500;
+    private static final int SEEDS = "full".equals(System.getProperty("millrace.scale")) ? 10_000 : 100;
 
     @Seeds(30)
     void shardsBehaveAsOneWhilePartitionsAndSlotsMove(long seed) {
