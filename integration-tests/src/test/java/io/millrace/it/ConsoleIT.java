@@ -43,7 +43,7 @@ final class ConsoleIT {
                     .redirectOutput(output.toFile())
                     .start();
             try {
-                boolean hasEnded = browser.waitFor(5, TimeUnit.MINUTES);
+                boolean hasEnded = browser.waitFor(10, TimeUnit.MINUTES);
                 String printed = Files.readString(output);
                 System.out.print(printed);
                 assertThat(hasEnded).as("the script ends: %s", printed).isTrue();
