@@ -10,7 +10,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
-import io.millrace.client.QueueDescription;
+import io.millrace.client.QueueDescription.Partition;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.TransactionAdmin;
 import io.millrace.it.cluster.ForkedCluster;
@@ -25,8 +25,8 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -100,6 +100,7 @@ class TransactionChaosIT {
                 List.of(cluster.bootstrap(), "worker-" + number, String.valueOf(number == 1)));
     }
 
+    /** Keeps the backlog short, so that the workers finish soon on a slow machine too. */
     private static void produce(MillraceClient client, BooleanSupplier goesOn) {
         try (Producer producer = client.newProducer()) {
             for (long next = 0; goesOn.getAsBoolean(); next++) {
@@ -109,7 +110,13 @@ class TransactionChaosIT {
                                 ("k" + next % KEYS).getBytes(UTF_8),
                                 Long.toString(next).getBytes(UTF_8)),
                         (metadata, error) -> {});
-                LockSupport.parkNanos(Duration.ofMillis(20).toNanos()); // limits the rate
+                if (next % KEYS == KEYS - 1) {
+                    producer.flush();
+                    await().atMost(RECOVERY)
+                            .pollInterval(Duration.ofSeconds(1))
+                            .ignoreExceptions()
+                            .until(() -> sum(client, Partition::pending) < KEYS);
+                }
             }
         }
     }
@@ -120,8 +127,12 @@ class TransactionChaosIT {
     }
 
     private static long acked(MillraceClient client) {
+        return sum(client, Partition::acked);
+    }
+
+    private static long sum(MillraceClient client, ToLongFunction<Partition> count) {
         return client.queues().describe("in").partitions().stream()
-                .mapToLong(QueueDescription.Partition::acked)
+                .mapToLong(count)
                 .sum();
     }
 
