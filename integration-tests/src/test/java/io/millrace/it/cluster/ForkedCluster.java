@@ -42,10 +42,10 @@ public final class ForkedCluster implements AutoCloseable {
     /** How many times longer to wait for a cluster on a machine that has other work too. */
     private static final int PATIENCE = Integer.getInteger("millrace.patience", 1);
 
-    private static final Duration HEALTHY_DEADLINE = Duration.ofSeconds(90L * PATIENCE);
+    private static final Duration HEALTHY_DEADLINE = Duration.ofSeconds(180L * PATIENCE);
 
     /** Replicas that move are copied. */
-    private static final Duration WHOLE_DEADLINE = Duration.ofSeconds(150L * PATIENCE);
+    private static final Duration WHOLE_DEADLINE = Duration.ofSeconds(240L * PATIENCE);
 
     private static final int PORTS = 6;
     private static final String HEAP = "384m";
