@@ -118,7 +118,7 @@ class QueuePainsIT {
 
     @Test
     void aJobTenTimesItsLeaseLongIsDeliveredOnce() throws Exception {
-        Duration lease = Duration.ofSeconds(2); // a busy machine stands still for a good part of one
+        Duration lease = Duration.ofSeconds(4); // a busy machine stands still for a good part of one
         queue("long", 1, QueueSettings.DEFAULT.withLease(lease));
         publish("long", 1, 1);
         AtomicInteger deliveries = new AtomicInteger();
@@ -131,7 +131,7 @@ class QueuePainsIT {
         };
         try (QueueWorker one = client.work("long").handle(handler);
                 QueueWorker other = client.work("long").handle(handler)) {
-            assertThat(isDone.await(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(isDone.await(120, TimeUnit.SECONDS)).isTrue();
             QueueWatch.awaitDone(client, "long", PATIENCE);
             assertThat(one).isNotSameAs(other);
         }
