@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.client.Admin;
 import io.millrace.client.NewTopic;
-import io.millrace.client.PartitionDescription;
+import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.AckTimes;
 import io.millrace.it.load.Workload;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
@@ -28,46 +27,35 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledIfSystemProperty(named = "millrace.scale", matches = "full")
 @Timeout(1800)
 class ReassignmentLatencyIT {
-    private static final String MOVED = "moved";
     private static final String OTHERS = "others";
     private static final int MOVES = Integer.getInteger("millrace.rounds", 5);
-    private static final Duration REST = Duration.ofSeconds(4);
+    private static final Duration REST = Duration.ofSeconds(6);
+    private static final int WARM_UP_MOVES = 2;
+
+    private record Move(long bytes, long nanos, long pauseMillis) {}
 
     @Test
     void aMoveBarelyDelaysClients(@TempDir Path directory) {
         try (ForkedCluster cluster = start(directory);
-                Workload moved = new Workload(cluster.bootstrap(), MOVED, new Workload.Size(1, 0, 1, 1, 100, 20_000));
                 Workload others =
                         new Workload(cluster.bootstrap(), OTHERS, new Workload.Size(1, 0, 6, 6, 400, 20_000))) {
             cluster.awaitLeadersInPlace();
             cluster.admin().balancing().setEnabled(false);
-            cluster.createTopic(NewTopic.of(MOVED, 1));
             cluster.createTopic(NewTopic.of(OTHERS, 6));
-            moved.start();
             others.start();
-            for (int warmUp = 0; warmUp < 3; warmUp++) {
-                others.runFor(REST);
-                move(cluster.admin());
+            for (int round = 0; round < WARM_UP_MOVES; round++) {
+                move(cluster, "warm-up-" + round, others, new AckTimes(), new AckTimes());
             }
+
             AckTimes resting = new AckTimes();
             AckTimes moving = new AckTimes();
-            long[] pauses = new long[MOVES];
-            long bytes = 0;
-            long nanos = 0;
-            for (int round = 0; round < MOVES; round++) {
-                others.runFor(Duration.ofSeconds(1));
-                others.ackTimes().begin();
-                others.runFor(REST);
-                others.ackTimes().drainTo(resting);
-                moved.gaps().begin();
-                long begun = System.nanoTime();
-                bytes += move(cluster.admin());
-                nanos += System.nanoTime() - begun;
-                moved.awaitProgress(MovingCluster.PATIENCE);
-                others.ackTimes().drainTo(moving);
-                pauses[round] = moved.gaps().longestMillis();
-            }
-            Arrays.sort(pauses);
+            List<Move> moves = IntStream.range(0, MOVES)
+                    .mapToObj(round -> move(cluster, "moved-" + round, others, resting, moving))
+                    .toList();
+
+            long[] pauses = moves.stream().mapToLong(Move::pauseMillis).sorted().toArray();
+            long bytes = moves.stream().mapToLong(Move::bytes).sum();
+            long nanos = moves.stream().mapToLong(Move::nanos).sum();
             MovingCluster.report(String.format(
                     Locale.ROOT,
                     "%d moves of %d MB at %.0f MB/s: median pause %d ms (longest %d); p99 of the others %.1f ms between moves, %.1f ms during them (p50 %.1f, %.1f)",
@@ -80,7 +68,7 @@ class ReassignmentLatencyIT {
                     moving.millis(99),
                     resting.millis(50),
                     moving.millis(50)));
-            MovingCluster.verify(cluster.admin(), others, moved);
+            MovingCluster.verify(cluster.admin(), others);
 
             assertThat(pauses[MOVES / 2]).as("median pause in ms").isLessThan(1_000);
             assertThat(moving.millis(99)).as("p99 of the others in ms").isLessThanOrEqualTo(2 * resting.millis(99));
@@ -95,10 +83,32 @@ class ReassignmentLatencyIT {
         return cluster;
     }
 
-    /** Moves the partition to the next shard, and returns its size. */
-    private static long move(Admin admin) {
-        PartitionDescription partition = admin.describeTopic(MOVED).partitions().get(0);
-        admin.balancing().moveTopic(MOVED, List.of(), partition.shard() % 3 + 1);
-        return partition.bytes();
+    /** Writes to a new partition, so that all moves have the same size, and moves it to the next shard. */
+    private static Move move(ForkedCluster cluster, String topic, Workload others, AckTimes resting, AckTimes moving) {
+        Admin admin = cluster.admin();
+        cluster.createTopic(NewTopic.of(topic, 1));
+        try (Workload moved = new Workload(cluster.bootstrap(), topic, new Workload.Size(1, 0, 1, 1, 100, 20_000))) {
+            moved.start();
+            int target = admin.describeTopic(topic).partitions().get(0).shard() % 3 + 1;
+            others.runFor(Duration.ofSeconds(2));
+            others.ackTimes().begin();
+            others.runFor(REST);
+            others.ackTimes().drainTo(resting);
+
+            moved.gaps().begin();
+            long begun = System.nanoTime();
+            admin.balancing().moveTopic(topic, List.of(), target);
+            long nanos = System.nanoTime() - begun;
+            moved.awaitProgress(MovingCluster.PATIENCE);
+            others.ackTimes().drainTo(moving);
+            Move move = new Move(
+                    admin.describeTopic(topic).partitions().get(0).bytes(),
+                    nanos,
+                    moved.gaps().longestMillis());
+
+            moved.finish();
+            assertThat(HistoryChecker.violations(moved.history())).isEmpty();
+            return move;
+        }
     }
 }
