@@ -46,9 +46,6 @@ record ConsumerGroupDescribe(KafkaCore core, KafkaGroupCoordinator groups)
 
     private DescribedGroup describe(Call call, String name, boolean withOperations, long deadline) {
         DescribedGroup result = new DescribedGroup().setGroupId(name);
-        if (deadline - core.nanos().getAsLong() <= 0) {
-            return result.setErrorCode(KafkaError.COORDINATOR_NOT_AVAILABLE);
-        }
         KafkaGroupCoordinator.View view;
         try {
             view = new DescribeGroups(core, groups).view(call, name, deadline);

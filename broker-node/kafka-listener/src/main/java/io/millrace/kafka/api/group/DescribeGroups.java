@@ -8,6 +8,8 @@ import io.millrace.broker.group.GroupSummary;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
@@ -46,9 +48,6 @@ record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements A
     }
 
     private DescribedGroup describe(Call call, String name, boolean withOperations, long deadline) {
-        if (deadline - core.nanos().getAsLong() <= 0) {
-            return new DescribedGroup().setGroupId(name).setErrorCode(KafkaError.COORDINATOR_NOT_AVAILABLE);
-        }
         DescribedGroup group;
         try {
             KafkaGroupCoordinator.View view = view(call, name, deadline);
@@ -63,6 +62,9 @@ record DescribeGroups(KafkaCore core, KafkaGroupCoordinator groups) implements A
 
     /** Returns a Kafka group; null: there is none. Names of other groups do not occupy the coordinator's thread. */
     KafkaGroupCoordinator.@Nullable View view(Call call, String name, long deadline) {
+        if (deadline - core.nanos().getAsLong() <= 0) {
+            throw Faults.failed(ErrorCode.DEADLINE_EXCEEDED, "", "Timed out while describing earlier groups.");
+        }
         ClassicGroups classic = core.core().groups().classic();
         classic.check(call.caller(), Operation.DESCRIBE, name);
         return classic.exists(call.caller().qualify(name))
