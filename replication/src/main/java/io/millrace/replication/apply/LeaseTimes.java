@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +50,6 @@ public final class LeaseTimes {
     private final LongSupplier nanos;
     private final long openedNanos;
     private final ConcurrentMap<UUID, OfTopic> topics = new ConcurrentHashMap<>();
-    private final AtomicLong replacements = new AtomicLong();
 
     /** The leases of a queue on one partition, since this replica was opened. */
     private static final class Memory {
@@ -112,8 +110,6 @@ public final class LeaseTimes {
         for (ShardCommand<?> command : commands) {
             if (command instanceof OnQueue queue) {
                 applied(queue);
-            } else if (command instanceof ShardCommand.ReplaceBatches) {
-                replacements.incrementAndGet();
             } else if (command instanceof ShardCommand.DropPartitions drop) {
                 topics.remove(drop.topic());
             }
@@ -194,11 +190,6 @@ public final class LeaseTimes {
         }
         OfTopic topic = topics.get(partition.topic());
         return topic == null ? openedNanos : topic.resumedNanos.getOrDefault(partition.number(), openedNanos);
-    }
-
-    /** Returns a counter that rises after an erasure or compaction has changed stored records. */
-    public long replacements() {
-        return replacements.get();
     }
 
     /** Returns which records are in their first lease. */

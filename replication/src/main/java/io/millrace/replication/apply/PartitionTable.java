@@ -15,12 +15,16 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The partitions of a shard as of the last applied entry, in memory. Written by the apply thread, read by any. */
 public final class PartitionTable {
+    /** Partitions share the counters by their handles, so that none needs memory of its own. */
+    private final AtomicLongArray replacements = new AtomicLongArray(1_024);
+
     private final ConcurrentMap<UUID, TopicPartitions> topics = new ConcurrentHashMap<>();
     private volatile int size;
 
@@ -73,6 +77,16 @@ public final class PartitionTable {
                 removed == null ? List.of() : removed.all().map(Partition::id).toList();
         size -= gone.size();
         return gone;
+    }
+
+    void countReplacement(int handle) {
+        replacements.incrementAndGet(Math.floorMod(handle, replacements.length()));
+    }
+
+    /** Returns a counter that rises after an erasure or compaction of the partition, and rarely of another one. */
+    public long replacements(PartitionId id) {
+        Partition partition = get(id);
+        return partition == null ? 0 : replacements.get(Math.floorMod(partition.handle(), replacements.length()));
     }
 
     /** Returns all partitions, by handle. */

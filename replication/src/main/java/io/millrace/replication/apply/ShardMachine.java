@@ -271,6 +271,8 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
             if (command instanceof ShardCommand.DropPartitions drop) {
                 tenures.dropped(drop.topic());
                 dropped.addAll(table.removeTopic(drop.topic()));
+            } else if (command instanceof ShardCommand.ReplaceBatches replace) {
+                table.countReplacement(replace.partition());
             }
         }
         touched.forEach(table::put);

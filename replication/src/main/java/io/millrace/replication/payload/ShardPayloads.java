@@ -13,9 +13,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,27 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class ShardPayloads {
     private static final Logger log = LoggerFactory.getLogger(ShardPayloads.class);
 
-    /**
-     * Maximum bytes of payloads that wait for their header. Above this limit the oldest is discarded, and pulled when
-     * its header arrives.
-     */
-    private static final long EARLY_BYTES = 64L << 20;
-
     private static final int PULLS_AT_ONCE = 64;
-
-    /** Minimum time that a header waits for its payload before a pull. */
-    private static final long PATIENCE_NANOS = 15_000_000;
-
-    /**
-     * Minimum wait if no later payload has arrived, so that nothing shows that the payload is lost. On a busy machine
-     * it may take this long.
-     */
-    private static final long LONG_PATIENCE_NANOS = 60_000_000;
-
-    /** Minimum wait if the leader is pushing payloads, so that this one may still be in transit on a busy stream. */
-    private static final long LONGEST_PATIENCE_NANOS = 1_000_000_000;
-
-    private static final long RETRY_NANOS = 50_000_000;
 
     /**
      * Maximum time that Raft's log writer waits for a payload. After it the log has failed, and the broker halts. A
@@ -89,29 +66,6 @@ public final class ShardPayloads {
     /** A request for a payload to a peer. */
     record Pull(PayloadId id, int broker, int length, long sinceNanos) {}
 
-    private static final class Wanted {
-        private final PayloadId id;
-        private final int length;
-        private final int crc;
-        private final boolean isPushed;
-        private final CompletableFuture<Void> future = new CompletableFuture<>();
-        private final Set<Integer> without = new HashSet<>();
-        private @Nullable ReceivedPayload payload;
-        private final long sinceNanos;
-        private boolean pulling;
-        private long nextTryNanos;
-        private int tries;
-
-        private Wanted(PayloadId id, int length, int crc, boolean isPushed, long nowNanos) {
-            this.id = id;
-            this.length = length;
-            this.crc = crc;
-            this.isPushed = isPushed;
-            this.sinceNanos = nowNanos;
-            this.nextTryNanos = isPushed ? nowNanos + PATIENCE_NANOS : nowNanos;
-        }
-    }
-
     private final int shard;
     private final FrameLog shardLog;
     private final Applied applied;
@@ -120,13 +74,10 @@ public final class ShardPayloads {
     private final Object lock = new Object();
 
     @GuardedBy("lock")
-    private final TreeMap<Long, Wanted> wanted = new TreeMap<>();
+    private final TreeMap<Long, WantedPayload> wanted = new TreeMap<>();
 
     @GuardedBy("lock")
-    private final Map<PayloadId, ReceivedPayload> early = new LinkedHashMap<>();
-
-    @GuardedBy("lock")
-    private long earlyBytes;
+    private final EarlyPayloads early = new EarlyPayloads();
 
     @GuardedBy("lock")
     private final PullWindow window = new PullWindow();
@@ -195,7 +146,7 @@ public final class ShardPayloads {
      */
     CompletableFuture<Void> expect(PayloadId id, int length, int crc, boolean isPushed, long nowNanos) {
         List<CompletableFuture<Void>> done = new ArrayList<>();
-        Wanted want = new Wanted(id, length, crc, isPushed, nowNanos);
+        WantedPayload want = new WantedPayload(id, length, crc, isPushed, nowNanos);
         synchronized (lock) {
             if (closed) {
                 isClosedWhileWaiting = true;
@@ -207,7 +158,6 @@ public final class ShardPayloads {
             wanted.put(id.raftIndex(), want);
             ReceivedPayload payload = early.remove(id);
             if (payload != null) {
-                earlyBytes -= payload.bytes().remaining();
                 take(want, payload);
             }
             appendReady(done, nowNanos);
@@ -232,21 +182,21 @@ public final class ShardPayloads {
     private void receive(ReceivedPayload payload, long nowNanos) {
         List<CompletableFuture<Void>> done = new ArrayList<>();
         synchronized (lock) {
-            Wanted want = wanted.get(payload.id().raftIndex());
+            WantedPayload want = wanted.get(payload.id().raftIndex());
             if (closed) {
                 payload.close();
             } else if (want != null) {
                 take(want, payload);
                 appendReady(done, nowNanos);
             } else {
-                keep(payload);
+                early.add(payload);
             }
         }
         done.forEach(future -> future.complete(null));
     }
 
     @GuardedBy("lock")
-    private void take(Wanted want, ReceivedPayload payload) {
+    private void take(WantedPayload want, ReceivedPayload payload) {
         boolean fits =
                 want.id.equals(payload.id()) && want.length == payload.bytes().remaining() && want.crc == payload.crc();
         if (!fits || want.payload != null) {
@@ -264,31 +214,10 @@ public final class ShardPayloads {
         want.payload = payload;
     }
 
-    /**
-     * Keeps a payload that arrived before its header. A payload that is already in the log, or that was never needed,
-     * is discarded when the space is needed.
-     */
-    @GuardedBy("lock")
-    private void keep(ReceivedPayload payload) {
-        ReceivedPayload twice = early.put(payload.id(), payload);
-        earlyBytes += payload.bytes().remaining();
-        if (twice != null) {
-            earlyBytes -= twice.bytes().remaining();
-            twice.close();
-        }
-        Iterator<ReceivedPayload> oldest = early.values().iterator();
-        while (earlyBytes > EARLY_BYTES && oldest.hasNext()) {
-            ReceivedPayload dropped = oldest.next();
-            oldest.remove();
-            earlyBytes -= dropped.bytes().remaining();
-            dropped.close();
-        }
-    }
-
     @GuardedBy("lock")
     private void appendReady(List<CompletableFuture<Void>> done, long nowNanos) {
         while (!wanted.isEmpty()) {
-            Wanted first = wanted.firstEntry().getValue();
+            WantedPayload first = wanted.firstEntry().getValue();
             ReceivedPayload payload = first.payload;
             if (payload == null) {
                 return;
@@ -299,21 +228,7 @@ public final class ShardPayloads {
             wanted.pollFirstEntry();
             headSinceNanos = nowNanos;
             done.add(first.future);
-            dropEarlyUpTo(first.id.raftIndex());
-        }
-    }
-
-    /** Discards duplicates, and payloads of older terms, which are not needed any more. */
-    @GuardedBy("lock")
-    private void dropEarlyUpTo(long raftIndex) {
-        Iterator<ReceivedPayload> all = early.values().iterator();
-        while (all.hasNext()) {
-            ReceivedPayload payload = all.next();
-            if (payload.id().raftIndex() <= raftIndex) {
-                all.remove();
-                earlyBytes -= payload.bytes().remaining();
-                payload.close();
-            }
+            early.discardUpTo(first.id.raftIndex());
         }
     }
 
@@ -324,8 +239,8 @@ public final class ShardPayloads {
     public void truncate(long raftIndex) {
         List<CompletableFuture<Void>> done = new ArrayList<>();
         synchronized (lock) {
-            Map<Long, Wanted> gone = wanted.tailMap(raftIndex, true);
-            for (Wanted each : gone.values()) {
+            Map<Long, WantedPayload> gone = wanted.tailMap(raftIndex, true);
+            for (WantedPayload each : gone.values()) {
                 if (each.payload != null) {
                     each.payload.close();
                 }
@@ -353,7 +268,7 @@ public final class ShardPayloads {
      */
     public CompletableFuture<Void> flush(long raftIndex) throws IOException {
         while (true) {
-            Map.Entry<Long, Wanted> missing;
+            Map.Entry<Long, WantedPayload> missing;
             boolean hasBytes;
             synchronized (lock) {
                 if (isClosedWhileWaiting) {
@@ -373,7 +288,7 @@ public final class ShardPayloads {
         }
     }
 
-    private void await(Wanted missing) throws IOException {
+    private void await(WantedPayload missing) throws IOException {
         long startNanos = nanos.getAsLong();
         while (true) {
             try {
@@ -398,16 +313,14 @@ public final class ShardPayloads {
         synchronized (lock) {
             closed = true;
             isClosedWhileWaiting |= !wanted.isEmpty();
-            for (Wanted each : wanted.values()) {
+            for (WantedPayload each : wanted.values()) {
                 if (each.payload != null) {
                     each.payload.close();
                 }
                 failed.add(each.future);
             }
             wanted.clear();
-            early.values().forEach(ReceivedPayload::close);
-            early.clear();
-            earlyBytes = 0;
+            early.discardUpTo(Long.MAX_VALUE);
         }
         failed.forEach(future -> future.completeExceptionally(closing()));
     }
@@ -437,17 +350,15 @@ public final class ShardPayloads {
         synchronized (lock) {
             int underWay = 0;
             long bytesUnderWay = 0;
-            for (Wanted each : wanted.values()) {
+            for (WantedPayload each : wanted.values()) {
                 if (underWay == PULLS_AT_ONCE || bytesUnderWay >= window.bytes()) {
                     break;
                 }
                 if (each.pulling) {
                     underWay++;
                     bytesUnderWay += each.length;
-                } else if (each.payload == null
-                        && nowNanos - each.nextTryNanos >= 0
-                        && !mayStillCome(each, isBusy, nowNanos)) {
-                    int broker = source(each, connected);
+                } else if (each.payload == null && each.isDue(arrivedIndex, isBusy, nowNanos)) {
+                    int broker = each.source(members, connected);
                     if (broker >= 0) {
                         each.pulling = true;
                         underWay++;
@@ -460,41 +371,13 @@ public final class ShardPayloads {
         return pulls;
     }
 
-    /**
-     * Returns whether the payload may still arrive by push. A leader pushes in log order, so a missing payload is still
-     * in transit unless a later one has arrived.
-     */
-    @GuardedBy("lock")
-    private boolean mayStillCome(Wanted want, boolean isBusy, long nowNanos) {
-        return want.isPushed
-                && want.tries == 0
-                && want.id.raftIndex() > arrivedIndex
-                && nowNanos - want.sinceNanos < (isBusy ? LONGEST_PATIENCE_NANOS : LONG_PATIENCE_NANOS);
-    }
-
-    /** Returns the peer for the next request: first the leader, then the others in turn. */
-    @GuardedBy("lock")
-    private int source(Wanted want, Set<Integer> connected) {
-        int leader = members.leader();
-        List<Integer> candidates = members.others().stream()
-                .filter(connected::contains)
-                .sorted((a, b) -> a == leader ? -1 : b == leader ? 1 : Integer.compare(a, b))
-                .toList();
-        return candidates.isEmpty() ? -1 : candidates.get(want.tries % candidates.size());
-    }
-
     /** Handles the end of a pull. A payload that it brought has {@link #arrived} before. */
     void pulled(Pull pull, boolean hasNone, long nowNanos) {
         synchronized (lock) {
-            Wanted want = wanted.get(pull.id().raftIndex());
+            WantedPayload want = wanted.get(pull.id().raftIndex());
             window.ended(want == null || want.payload != null ? pull.length() : 0, nowNanos - pull.sinceNanos());
             if (want != null && want.id.equals(pull.id())) {
-                want.pulling = false;
-                want.tries++;
-                want.nextTryNanos = nowNanos + (want.tries < members.others().size() ? 0 : RETRY_NANOS);
-                if (hasNone) {
-                    want.without.add(pull.broker());
-                }
+                want.pulled(pull.broker(), hasNone, members, nowNanos);
             }
         }
     }
@@ -504,7 +387,7 @@ public final class ShardPayloads {
         synchronized (lock) {
             return !wanted.isEmpty()
                     && wanted.firstEntry().getValue().payload == null
-                    && nowNanos - headSinceNanos > LONGEST_PATIENCE_NANOS;
+                    && nowNanos - headSinceNanos > WantedPayload.LONGEST_PATIENCE_NANOS;
         }
     }
 
@@ -525,7 +408,7 @@ public final class ShardPayloads {
             if (wanted.isEmpty()) {
                 return false;
             }
-            Wanted first = wanted.firstEntry().getValue();
+            WantedPayload first = wanted.firstEntry().getValue();
             if (first.payload != null) {
                 return false;
             }
@@ -589,7 +472,7 @@ public final class ShardPayloads {
     private @Nullable ByteBuffer unwritten(PayloadId id) {
         synchronized (lock) {
             ReceivedPayload payload = early.get(id);
-            Wanted want = wanted.get(id.raftIndex());
+            WantedPayload want = wanted.get(id.raftIndex());
             if (payload == null && want != null && want.id.equals(id)) {
                 payload = want.payload;
             }

@@ -101,7 +101,7 @@ public final class Shard implements AutoCloseable {
     private final ShardConfig config;
     private final ShardListener listener;
     private final LongSupplier nanoTime;
-    private final Time time;
+    private final ShardTime time;
     private final PartitionIndex index;
     private final Watchers watchers;
     private final ShardMachine machine;
@@ -116,7 +116,6 @@ public final class Shard implements AutoCloseable {
 
     private final AtomicReference<@Nullable Fault> unavailable = new AtomicReference<>();
 
-    private volatile @Nullable ShardClock clock;
     private volatile @Nullable ShardWriter writer;
     private volatile @Nullable Consumer<WriteRequest> writes;
     private volatile @Nullable AttachedCommands attachments;
@@ -125,7 +124,7 @@ public final class Shard implements AutoCloseable {
     /**
      * Creates a shard that does not serve yet.
      *
-     * @param time the clock by which records age. Its wall clock is read once, at {@link #start}, and used only if the
+     * @param clock the clock by which records age. Its wall clock is read once, at {@link #start}, and used only if the
      *     shard has no entry yet
      * @param nanoTime a monotonic clock, used for deadlines
      */
@@ -134,22 +133,22 @@ public final class Shard implements AutoCloseable {
             ShardLog shardLog,
             PartitionIndex index,
             ShardConfig config,
-            Time time,
+            Time clock,
             LongSupplier nanoTime,
             ShardListener listener) {
         this.id = id;
         this.config = config;
         this.listener = listener;
         this.nanoTime = nanoTime;
-        this.time = time;
         this.index = index;
         this.watchers = new Watchers(config.watchers());
         DeadFileCleaner cleaner = new DeadFileCleaner(shardLog, index);
         DeadBytes dead = new DeadBytes(shardLog, index);
-        LeaseTimes leaseTimes = new LeaseTimes(time::nanos);
+        LeaseTimes leaseTimes = new LeaseTimes(clock::nanos);
         this.queues = new QueueReads(this::viewing, leaseTimes);
         this.machine = new ShardMachine(
                 index, extent -> payload(shardLog, extent), cleaner, dead, nanoTime, listener, watchers, leaseTimes);
+        this.time = new ShardTime(clock, machine);
         this.stored = new StoredExtents(id, index, shardLog, machine::amend, this::reading);
         this.batches = new StoredBatches(
                 id,
@@ -159,11 +158,11 @@ public final class Shard implements AutoCloseable {
                 this::reading,
                 this::repairing,
                 (command, payload, timeout) -> propose(command, payload, nanoTime.getAsLong() + timeout.toNanos()));
-        this.starts = new LogStarts(index, machine.table(), this::timeMicros, this::date, this::reading);
-        this.groups = new GroupReads(this::viewing, this::viewing, starts, this::date);
+        this.starts = new LogStarts(index, machine.table(), time::nowMicros, time::date, this::reading);
+        this.groups = new GroupReads(this::viewing, this::viewing, starts, time::date);
         this.reader = new PartitionReader(index, machine.table(), machine.newest(), starts, shardLog, stored.known());
         this.files = new ShardFiles(id, shardLog, index, machine, cleaner, dead, this::checkAvailable, nanoTime);
-        this.reassignments = new ShardReassignments(this, machine.tenures(), () -> clock);
+        this.reassignments = new ShardReassignments(this, machine.tenures(), time::clock);
     }
 
     private static ByteBuffer payload(ShardLog shardLog, Extent extent) {
@@ -180,10 +179,9 @@ public final class Shard implements AutoCloseable {
     /** Starts serving over a log that drives this shard's machine. The shard closes the log. Called once. */
     public void start(ReplicatedLog<EntryResult> driven) {
         checkNotStarted();
-        long startMicros = TimeUnit.MILLISECONDS.toMicros(time.millis());
-        ShardClock running = new ShardClock(machine.timeMicros(), startMicros, time::nanos);
+        ShardClock running = time.newClock();
         ShardWriter started = new ShardWriter(id, config, machine, index, driven, running, nanoTime, listener);
-        clock = running;
+        time.start(running);
         replicatedLog = driven;
         files.start(driven);
         writer = started;
@@ -215,7 +213,7 @@ public final class Shard implements AutoCloseable {
      */
     public void start(ShardClock running, Consumer<WriteRequest> receiver, AttachedCommands attached) {
         checkNotStarted();
-        clock = running;
+        time.start(running);
         attachments = attached;
         writes = receiver;
     }
@@ -226,53 +224,9 @@ public final class Shard implements AutoCloseable {
         }
     }
 
-    /** Returns the current T; before the start, that of the last entry. */
-    long timeMicros() {
-        ShardClock running = clock;
-        if (running == null) {
-            return machine.timeMicros();
-        }
-        running.heard(machine.timeMicros());
-        return running.now();
-    }
-
-    /**
-     * Advances shard time to at least this time, in milliseconds since the epoch: the clocks of a majority have reached
-     * it.
-     */
-    public void reached(long wallMillis) {
-        ShardClock running = clock;
-        if (running != null) {
-            running.heard(machine.timeMicros());
-            running.reached(TimeUnit.MILLISECONDS.toMicros(wallMillis));
-        }
-    }
-
-    /** Returns the current shard time in milliseconds since the epoch. Records age by it. */
-    public long nowMillis() {
-        return TimeUnit.MICROSECONDS.toMillis(timeMicros());
-    }
-
-    /** Returns the relation between shard time and this broker's wall clock. */
-    public ShardClock.Reading clockReading() {
-        ShardClock running = clock;
-        long now = nowMillis();
-        return running == null
-                ? new ShardClock.Reading(now, 0)
-                : running.read(TimeUnit.MILLISECONDS.toMicros(time.millis()));
-    }
-
-    /** Converts a shard time to a date for people: see {@link ShardClock#date}. 0 stays 0. */
-    public long date(long timeMicros) {
-        ShardClock running = clock;
-        return running == null || timeMicros == 0
-                ? timeMicros
-                : running.date(timeMicros, TimeUnit.MILLISECONDS.toMicros(time.millis()));
-    }
-
-    /** Returns the age of a shard time, by the clock of the shard alone. */
-    public long ageMillis(long timeMicros) {
-        return TimeUnit.MICROSECONDS.toMillis(Math.max(0, date(timeMicros()) - date(timeMicros)));
+    /** Returns the time by which records age. */
+    public ShardTime time() {
+        return time;
     }
 
     /** Returns the log starts of the partitions, and how long records are kept. */

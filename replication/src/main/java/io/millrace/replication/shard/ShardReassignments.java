@@ -123,7 +123,7 @@ public final class ShardReassignments {
             throw refusal(ErrorCode.OVERLOADED, "the target shard is busy with writes of clients");
         }
         ShardClock running = clock.get();
-        long difference = Math.abs(request.getTimeMicros() - shard.timeMicros());
+        long difference = Math.abs(request.getTimeMicros() - shard.time().nowMicros());
         if (running == null || difference > MAX_TIME_DIFFERENCE_MICROS) {
             throw refusal(
                     ErrorCode.SHARD_UNAVAILABLE,
@@ -248,7 +248,7 @@ public final class ShardReassignments {
 
         @Override
         public long timeMicros() {
-            return shard.timeMicros();
+            return shard.time().nowMicros();
         }
 
         @Override

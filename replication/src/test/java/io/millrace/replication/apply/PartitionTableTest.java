@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /** Against a map, with seeds. */
 class PartitionTableTest {
@@ -63,6 +64,20 @@ class PartitionTableTest {
             assertThat(topic.ends())
                     .isEqualTo(its.stream().mapToLong(Partition::logEnd).sum());
         });
+    }
+
+    @Test
+    void aReplacementCountsOnlyForItsPartition() {
+        PartitionId compacted = new PartitionId(new UUID(0, 1), 0);
+        PartitionId other = new PartitionId(new UUID(0, 1), 1);
+        PartitionTable table = new PartitionTable(List.of(
+                Partition.fresh(new ShardCommand.NewPartition(compacted, 0, 0), 7),
+                Partition.fresh(new ShardCommand.NewPartition(other, 0, 0), 8)));
+
+        table.countReplacement(7);
+
+        assertThat(table.replacements(compacted)).isOne();
+        assertThat(table.replacements(other)).isZero();
     }
 
     private static Partition written(Partition before, int records) {

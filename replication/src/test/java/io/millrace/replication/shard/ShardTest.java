@@ -247,8 +247,8 @@ class ShardTest {
             rig.time.advance(Duration.ofMinutes(3));
 
             GroupStanding standing = rig.shard.groups().standings(group).get(0);
-            assertThat(rig.shard.nowMillis() - standing.nextMillis()).isEqualTo(180_000);
-            assertThat(rig.shard.ageMillis(standing.position().changedAtMicros()))
+            assertThat(rig.shard.time().nowMillis() - standing.nextMillis()).isEqualTo(180_000);
+            assertThat(rig.shard.time().ageMillis(standing.position().changedAtMicros()))
                     .isEqualTo(180_000);
         }
     }

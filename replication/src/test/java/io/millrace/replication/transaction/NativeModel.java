@@ -10,8 +10,8 @@ import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
-import io.millrace.record.Batches;
 import io.millrace.record.Compression;
+import io.millrace.record.TransactionBatches;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
@@ -179,7 +179,7 @@ final class NativeModel {
                         TransactionTag tag = new TransactionTag(id, added.number());
                         NewBatch batch = new NewBatch(
                                         output,
-                                        Batches.inTransaction(
+                                        TransactionBatches.inTransaction(
                                                 batch(id + tag.number() + " " + offset, 1),
                                                 epoch.producerId(),
                                                 epoch.epoch()),

@@ -184,7 +184,7 @@ final class TransactionModel {
     private void recover(Transaction active) {
         SteppedShard home = home(active.id());
         Transaction.Last last = active.last();
-        if (active.isTimedOut(home.shard.nowMillis() * 1_000)) {
+        if (active.isTimedOut(home.shard.time().nowMillis() * 1_000)) {
             var unused = execute(home, () -> new AbortTransaction(active.id(), last.number(), nextProducerId++));
         } else if (active.state().isPrepared()) {
             boolean isStale = !isCalm() && chance(10);

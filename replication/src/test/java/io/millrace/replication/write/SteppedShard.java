@@ -210,7 +210,7 @@ public final class SteppedShard {
     public void compact(PartitionId id) {
         var unused = immediately(
                 () -> new Compaction(shard.batches(), id, new Compaction.Rules(0, 0, 0, true), 1_000, Pace.UNBOUNDED)
-                        .run(shard.nowMillis()));
+                        .run(shard.time().nowMillis()));
     }
 
     /** Returns the number of erased records. */

@@ -126,7 +126,7 @@ public final class Compactions implements AutoCloseable {
         try {
             Round round;
             do {
-                round = compaction.run(shard.nowMillis());
+                round = compaction.run(shard.time().nowMillis());
                 records.addAndGet(round.records());
                 rounds.addAndGet(round.records() > 0 ? 1 : 0);
             } while (round.more() && !thread.isShutdown() && !isMoving(id));

@@ -69,7 +69,8 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
 
     private static PositionStanding standing(Shard shard, GroupStanding one) {
         PartitionStatus partition = one.partition();
-        long nowMillis = TimeUnit.MICROSECONDS.toMillis(shard.date(TimeUnit.MILLISECONDS.toMicros(shard.nowMillis())));
+        long nowMillis = TimeUnit.MICROSECONDS.toMillis(
+                shard.time().date(TimeUnit.MILLISECONDS.toMicros(shard.time().nowMillis())));
         long millis = one.nextMillis() < 0 ? 0 : Math.max(0, nowMillis - one.nextMillis());
         return new PositionStanding(
                 partition.id(),
@@ -81,8 +82,8 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
                 partition.logStart(),
                 partition.logEnd(),
                 new PositionStanding.Lag(one.lagRecords(), one.lagBytes(), millis),
-                shard.date(one.position().changedAtMicros()),
-                shard.ageMillis(one.position().changedAtMicros()),
+                shard.time().date(one.position().changedAtMicros()),
+                shard.time().ageMillis(one.position().changedAtMicros()),
                 commit(one.position()));
     }
 
@@ -203,8 +204,8 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
                 status.logStart(),
                 status.logEnd(),
                 PositionStanding.Lag.NONE,
-                place.shard().date(position.changedAtMicros()),
-                place.shard().ageMillis(position.changedAtMicros()),
+                place.shard().time().date(position.changedAtMicros()),
+                place.shard().time().ageMillis(position.changedAtMicros()),
                 commit(position));
     }
 

@@ -189,7 +189,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
                                         number,
                                         position,
                                         place.status(),
-                                        place.shard().date(position.changedAtMicros()))));
+                                        place.shard().time().date(position.changedAtMicros()))));
             } catch (FaultException e) {
                 answers.add(new Answer.Failed<>(e.fault()));
             }

@@ -85,7 +85,7 @@ public final class ShardTimes {
                 clocks.reached(replicas(ShardEntry.METADATA_SHARD)).ifPresent(metadata::reached);
             }
             for (Shard shard : shards.shards()) {
-                clocks.reached(replicas(shard.id())).ifPresent(shard::reached);
+                clocks.reached(replicas(shard.id())).ifPresent(shard.time()::reached);
             }
             judge();
             store();

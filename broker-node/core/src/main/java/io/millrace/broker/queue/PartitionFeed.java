@@ -208,7 +208,7 @@ public final class PartitionFeed {
     }
 
     private long shardMicros() {
-        return TimeUnit.MILLISECONDS.toMicros(place.shard().nowMillis());
+        return TimeUnit.MILLISECONDS.toMicros(place.shard().time().nowMillis());
     }
 
     /** Applies the rows as they are after an order. */

@@ -112,7 +112,7 @@ final class QueueLimitEnforcer {
     private boolean isAwaited(Job job) {
         return job.attempt() == 0
                 && job.position() >= creditSince
-                && place.shard().nowMillis()
+                && place.shard().time().nowMillis()
                         < TimeUnit.MICROSECONDS.toMillis(job.facts().expiresMicros()) + GRACE_MILLIS;
     }
 

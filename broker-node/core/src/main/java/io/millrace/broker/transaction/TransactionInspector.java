@@ -131,8 +131,8 @@ public record TransactionInspector(Partitions partitions) {
                 one,
                 one.state() == Transaction.State.EMPTY || one.last().number() == 0
                         ? -1
-                        : TimeUnit.MICROSECONDS.toMillis(home.date(start)),
-                one.state().isActive() ? home.ageMillis(start) : -1);
+                        : TimeUnit.MICROSECONDS.toMillis(home.time().date(start)),
+                one.state().isActive() ? home.time().ageMillis(start) : -1);
     }
 
     private static final class Listing {

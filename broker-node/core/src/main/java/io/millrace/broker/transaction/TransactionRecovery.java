@@ -73,7 +73,7 @@ final class TransactionRecovery implements Coordinator {
         long prepared = 0;
         for (LeaderTerm term : terms) {
             Shard home = term.shard();
-            long now = TimeUnit.MILLISECONDS.toMicros(home.nowMillis());
+            long now = TimeUnit.MILLISECONDS.toMicros(home.time().nowMillis());
             for (Transaction one : active(home)) {
                 count++;
                 oldest = Math.max(oldest, now - one.last().startMicros());

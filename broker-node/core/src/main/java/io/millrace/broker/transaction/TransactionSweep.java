@@ -61,7 +61,7 @@ final class TransactionSweep {
     }
 
     void run() {
-        long now = TimeUnit.MILLISECONDS.toMicros(shard.nowMillis());
+        long now = TimeUnit.MILLISECONDS.toMicros(shard.time().nowMillis());
         expireIds(now - idExpiryMicros);
         for (int seen = 0; seen < ROWS_PER_RUN; seen += FENCES_AT_ONCE) {
             List<OpenRows.Keyed> page = shard.transactions().participations(lastFence, FENCES_AT_ONCE);

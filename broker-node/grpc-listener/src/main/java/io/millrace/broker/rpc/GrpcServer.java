@@ -34,6 +34,7 @@ import io.millrace.broker.rpc.group.PositionService;
 import io.millrace.broker.rpc.manage.ConnectionService;
 import io.millrace.broker.rpc.manage.ExchangeService;
 import io.millrace.broker.rpc.produce.ProduceService;
+import io.millrace.broker.rpc.produce.TransactionListing;
 import io.millrace.broker.rpc.produce.TransactionService;
 import io.millrace.broker.rpc.queue.QueueService;
 import io.millrace.broker.rpc.transport.Transport;
@@ -108,7 +109,7 @@ public final class GrpcServer {
         HealthStatusManager health = new HealthStatusManager();
         PositionService positions = new PositionService(core, settings, errors, deadlines);
         GroupService groups = new GroupService(core, settings, errors, deadlines, gate);
-        TransactionService transactions = new TransactionService(core, settings, errors, deadlines);
+        TransactionListing transactions = new TransactionListing(core.partitions(), settings.forwarding(), deadlines);
         Transport transport = new Transport(core.admission(), settings, core.logins()::isRequired, errors);
         NettyServerBuilder builder = transport.serverBuilder();
         // with gRPC's own threads, as for the clients in this broker
@@ -139,7 +140,7 @@ public final class GrpcServer {
                 .addService(new BalanceService(settings.balanceAdmin(), errors))
                 .addService(positions)
                 .addService(groups)
-                .addService(transactions)
+                .addService(new TransactionService(core, settings, transactions, errors, deadlines))
                 .addService(new NamespaceService(core.namespaces(), groups::count, transactions::requireNone, errors))
                 .addService(new QueueService(core, settings, errors, deadlines, gate))
                 .addService(new ExchangeService(core.management(), errors))

@@ -88,7 +88,7 @@ public record OwnReplicas(
 
     private long timeMillis(int id) {
         Shard shard = shards.shard(id);
-        return shard == null ? 0 : shard.nowMillis();
+        return shard == null ? 0 : shard.time().nowMillis();
     }
 
     private int damagedExtents(int id) {

@@ -3,7 +3,7 @@ package io.millrace.replication.state.sequence;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
-import io.millrace.record.Batches;
+import io.millrace.record.TransactionBatches;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.NewBatch;
@@ -225,7 +225,7 @@ public final class Sequencer {
                 // With the largest timestamp so far, a marker changes no search by time.
                 NewBatch batch = new NewBatch(
                         id,
-                        Batches.marker(
+                        TransactionBatches.marker(
                                 command.producerId(), known.epoch(), command.commits(), partition.maxTimestamp()),
                         NewBatch.ANY_END);
                 AppendPart part = AppendPart.of(

@@ -74,7 +74,7 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
         }
         long dueMicros = isCancelled
                 ? 0
-                : TimeUnit.MILLISECONDS.toMicros(shard.clockReading().nowMillis() + delayMillis);
+                : TimeUnit.MILLISECONDS.toMicros(shard.time().clockReading().nowMillis() + delayMillis);
         QueueChange.Postpone postpone =
                 new QueueChange.Postpone(new Delayed(offset, dueMicros, terms.facts()), terms.dueMicros(), isCancelled);
         QueueResult result = admin.execute(

@@ -35,7 +35,8 @@ public record ParkedKeys(QueueAdmin admin) {
         try {
             Shard shard = admin.replica(known, 0);
             return shard.queues().parked(first, known.queue().id()).values().stream()
-                    .map(key -> new ParkedKey(key.key(), key.reason(), shard.date(key.sinceMicros())))
+                    .map(key ->
+                            new ParkedKey(key.key(), key.reason(), shard.time().date(key.sinceMicros())))
                     .toList();
         } catch (FaultException e) {
             return List.of();

@@ -61,7 +61,9 @@ public record QueueBrowser(QueueAdmin admin, RecordLoader loader) {
             List<Browsed> page = rows.stream()
                     .filter(row -> row.offset() < found.end())
                     .map(row -> new Browsed(
-                            partition, row.dated(shard::date), found.records().get(row.offset())))
+                            partition,
+                            row.dated(shard.time()::date),
+                            found.records().get(row.offset())))
                     .toList();
             boolean isLast = page.size() == rows.size() && rows.size() < limit;
             return new Page(

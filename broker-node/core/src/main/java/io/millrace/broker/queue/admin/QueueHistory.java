@@ -119,7 +119,7 @@ public record QueueHistory(QueueAdmin admin) {
             return 0;
         }
         long end = Math.min(purge.to(), status.backlogEnd());
-        long nowMicros = TimeUnit.MILLISECONDS.toMicros(shard.nowMillis());
+        long nowMicros = TimeUnit.MILLISECONDS.toMicros(shard.time().nowMillis());
         long returned = shard.queues().goingOn(id, queue, 0, Integer.MAX_VALUE).stream()
                 .filter(record -> purge.discards(record, nowMicros))
                 .count();

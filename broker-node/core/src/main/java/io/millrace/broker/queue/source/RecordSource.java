@@ -33,9 +33,9 @@ public record RecordSource(Place place, UUID queue) {
         }
     }
 
-    /** Returns a number that rises when records of the shard are erased or compacted. Does not block. */
+    /** Returns a number that rises when records of the partition are erased or compacted. Does not block. */
     public long version() {
-        return place.shard().queues().leaseTimes().replacements();
+        return place.shard().table().replacements(place.id());
     }
 
     /** Returns the offset below which records are trimmed. Does not block. */
@@ -91,8 +91,8 @@ public record RecordSource(Place place, UUID queue) {
                                 place.id(),
                                 records.get(0).offset(),
                                 records.get(records.size() - 1).offset() + 1),
-                place.shard().clockReading(),
-                place.shard()::date,
+                place.shard().time().clockReading(),
+                place.shard().time()::date,
                 rules.isStrict()));
         return records.stream()
                 .map(record -> MessageTerms.of(record, rules, one -> times.get().millis(one)))

@@ -57,7 +57,7 @@ record DescribeProducers(KafkaCore core) implements Api.Handler<DescribeProducer
                                 .setProducerEpoch(one.state().epoch())
                                 .setLastSequence(last.lastSequence())
                                 .setLastTimestamp(TimeUnit.MICROSECONDS.toMillis(
-                                        place.shard().date(last.timeMicros())))
+                                        place.shard().time().date(last.timeMicros())))
                                 .setCurrentTxnStartOffset(one.firstOffset()));
             }
             return response;

@@ -159,7 +159,8 @@ final class SimulatedCluster {
             clock(id).advance(Duration.ofSeconds(9));
             network.after(
                     20,
-                    () -> SHARDS.forEach(other -> shard(other).reached(shard(id).nowMillis())));
+                    () -> SHARDS.forEach(other ->
+                            shard(other).time().reached(shard(id).time().nowMillis())));
         }
     }
 

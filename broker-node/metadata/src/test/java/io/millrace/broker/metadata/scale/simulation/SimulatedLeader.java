@@ -104,9 +104,9 @@ final class SimulatedLeader {
 
     private CompletableFuture<ImportResponse> accept(ImportRequest request) {
         Shard target = cluster.shard(request.getShard());
-        long before = target.nowMillis();
+        long before = target.time().nowMillis();
         CompletableFuture<ImportResponse> response = target.reassignments().accept(request, 0);
-        Invariants.require(target.nowMillis() - before <= 5_001, "an import has let records expire early");
+        Invariants.require(target.time().nowMillis() - before <= 5_001, "an import has let records expire early");
         Invariants.require(
                 response.isDone()
                         || !cluster.invariants
