@@ -3,18 +3,22 @@ package io.millrace.client;
 import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.PartitionCalls;
+import io.millrace.client.transport.ManagementCalls;
 import io.millrace.client.transport.ServerStream;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
+import io.millrace.management.BrokerDetails;
+import io.millrace.management.wire.BrokerWire;
 import io.millrace.v1.AddPartitionsRequest;
 import io.millrace.v1.AlterTopicConfigRequest;
 import io.millrace.v1.BrokerChange;
 import io.millrace.v1.ChangeBrokerRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DeleteTopicRequest;
+import io.millrace.v1.DescribeBrokerRequest;
 import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeTopicRequest;
 import io.millrace.v1.EraseRecordsRequest;
@@ -182,6 +186,12 @@ public final class Admin {
         return Wire.cluster(brokers.call(
                 Unary.DESCRIBE_CLUSTER,
                 DescribeClusterRequest.newBuilder().setWithHealth(true).build()));
+    }
+
+    /** Describes the version, listeners and settings of a broker. */
+    public BrokerDetails describeBroker(int broker) {
+        var request = DescribeBrokerRequest.newBuilder().setBroker(broker).build();
+        return BrokerWire.decode(brokers.call(ManagementCalls.DESCRIBE_BROKER, request));
     }
 
     /**

@@ -2,15 +2,17 @@ package io.millrace.client;
 
 import io.millrace.client.transport.ManagementCalls;
 import io.millrace.management.ClientConnection;
+import io.millrace.management.ClientRefusal;
 import io.millrace.management.ConnectionListing;
 import io.millrace.management.wire.ConnectionWire;
 import io.millrace.v1.DescribeConnectionRequest;
 import io.millrace.v1.DisconnectRequest;
 import io.millrace.v1.ListConnectionsRequest;
 import io.millrace.v1.ListConnectionsResponse;
+import io.millrace.v1.ListRefusalsRequest;
 
 /**
- * Lists and closes the AMQP connections of all brokers. Thread safe. Each call blocks for at most the client's request
+ * Lists and closes the client connections of all brokers. Thread safe. Each call blocks for at most the client's request
  * timeout and throws a {@link MillraceException} on failure.
  */
 public final class ClientConnections {
@@ -37,9 +39,15 @@ public final class ClientConnections {
                 brokers.call(ManagementCalls.DESCRIBE_CONNECTION, request).getConnection());
     }
 
-    /** Starts to close a connection, and sends its client the reason. That of another user requires an administrator. */
+    /** Starts to close a connection, and sends an AMQP client the reason. That of another user requires an administrator. */
     public void close(String id, String reason) {
         var request = DisconnectRequest.newBuilder().setId(id).setReason(reason).build();
         var unused = brokers.call(ManagementCalls.DISCONNECT, request);
+    }
+
+    /** Returns the user's recent refusals, and those of all clients if the user may monitor the cluster. */
+    public ClientRefusal.Listing refusals() {
+        return ConnectionWire.decode(
+                brokers.call(ManagementCalls.LIST_REFUSALS, ListRefusalsRequest.getDefaultInstance()));
     }
 }

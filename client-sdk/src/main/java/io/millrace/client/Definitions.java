@@ -31,8 +31,18 @@ public final class Definitions {
      * {@link ImportReport#hasFailures}. An import is safe to repeat.
      */
     public ImportReport importJson(String json, DefinitionsScope scope) {
+        return send(json, scope, false);
+    }
+
+    /** Returns what {@link #importJson} would report unless it reaches a limit or a quota. Changes nothing. */
+    public ImportReport previewJson(String json, DefinitionsScope scope) {
+        return send(json, scope, true);
+    }
+
+    private ImportReport send(String json, DefinitionsScope scope, boolean isDryRun) {
         var request = ImportDefinitionsRequest.newBuilder()
                 .setJson(json)
+                .setDryRun(isDryRun)
                 .setAllNamespaces(scope == DefinitionsScope.CLUSTER)
                 .build();
         return DefinitionWire.decode(brokers.call(ManagementCalls.IMPORT_DEFINITIONS, request));

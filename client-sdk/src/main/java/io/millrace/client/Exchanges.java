@@ -4,17 +4,24 @@ import io.millrace.client.transport.ManagementCalls;
 import io.millrace.management.BindingDefinition;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ExchangeMessage;
+import io.millrace.management.RouteReport;
+import io.millrace.management.UnroutableCount;
 import io.millrace.management.wire.DefinitionWire;
 import io.millrace.management.wire.MessageWire;
+import io.millrace.management.wire.RouteWire;
 import io.millrace.v1.BindRequest;
 import io.millrace.v1.DeclareExchangeRequest;
 import io.millrace.v1.DeleteExchangeRequest;
 import io.millrace.v1.DescribeExchangeRequest;
 import io.millrace.v1.ListBindingsRequest;
 import io.millrace.v1.ListExchangesRequest;
+import io.millrace.v1.ListUnroutableRequest;
 import io.millrace.v1.PublishMessageRequest;
+import io.millrace.v1.TestRouteRequest;
 import io.millrace.v1.UnbindRequest;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the exchanges and bindings of AMQP clients. Thread safe. Each call blocks for at most the client's request
@@ -80,6 +87,11 @@ public final class Exchanges {
                 .toList();
     }
 
+    /** Returns the bindings that lead to one queue. */
+    public List<BindingDefinition> bindingsTo(String queue) {
+        return bindings(ListBindingsRequest.newBuilder().setQueue(queue).build());
+    }
+
     /** Adds a binding. Returns false if it exists. */
     public boolean bind(BindingDefinition binding) {
         var request = BindRequest.newBuilder()
@@ -102,5 +114,19 @@ public final class Exchanges {
                 .setMessage(MessageWire.encode(message))
                 .build();
         return brokers.call(ManagementCalls.PUBLISH_MESSAGE, request).getRouted();
+    }
+
+    /** Returns how a message would be routed, without publishing it. */
+    public RouteReport testRoute(String exchange, String routingKey, Map<String, @Nullable Object> properties) {
+        var request = TestRouteRequest.newBuilder()
+                .setMessage(MessageWire.encode(new ExchangeMessage(exchange, routingKey, properties, new byte[0])))
+                .build();
+        return RouteWire.decode(brokers.call(ManagementCalls.TEST_ROUTE, request));
+    }
+
+    /** Returns the numbers of published messages that reached no queue. */
+    public UnroutableCount.Listing unroutable() {
+        return RouteWire.decode(
+                brokers.call(ManagementCalls.LIST_UNROUTABLE, ListUnroutableRequest.getDefaultInstance()));
     }
 }

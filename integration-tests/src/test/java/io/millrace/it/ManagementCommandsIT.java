@@ -88,6 +88,14 @@ final class ManagementCommandsIT {
 
         run(0, "exchange publish regions --body a --properties {'headers':{'zip':'01234','tier':1}}");
         assertThat(run(5, "exchange publish regions --body b")).contains("matches no queue");
+        assertThat(run(0, "exchange unroutable")).containsPattern("regions +1 ");
+        assertThat(run(5, "exchange route regions --properties {'headers':{'tier':'1'}}"))
+                .contains("routed to no queue", "the header 'tier' is '1', not 1");
+        assertThat(run(0, "exchange route regions --properties {'headers':{'zip':'01234','tier':1}}"))
+                .contains("routed to europe");
+        assertThat(run(0, "exchange bindings --queue europe"))
+                .contains("regions")
+                .hasLineCount(2);
         assertThat(run(0, "queue stats europe")).containsPattern("europe +1 +1 +0 +0 ");
 
         run(5, "exchange delete regions --if-unused");
@@ -126,6 +134,17 @@ final class ManagementCommandsIT {
     }
 
     @Test
+    void showsABrokerAndItsRefusals() {
+        assertThat(run(0, "cluster broker 1"))
+                .containsPattern("amqp +127.0.0.1:" + broker.port("amqp"))
+                .containsPattern("kafka +disabled +kafka.port")
+                .containsPattern("amqp.port +command line +0");
+        assertThat(run(5, "cluster broker 9")).contains("no broker 9");
+        run(6, "topic list --namespace absent");
+        assertThat(run(0, "client refusals")).containsPattern("gRPC +127.0.0.1 .*namespace");
+    }
+
+    @Test
     void keepsBinaryValuesAndTimestamps() {
         run(0, "queue declare scans");
         byte[] bytes = {-1, 0};
@@ -152,6 +171,9 @@ final class ManagementCommandsIT {
 
     @Test
     void importsAFileOfRabbitmqAndCopiesANamespace() throws IOException {
+        assertThat(run(0, "definitions import --dry-run", PikaPrograms.FOLDER.resolve("definitions.json")))
+                .contains("would import", "3 exchanges, 4 queues and 5 bindings", "ha-mode");
+        assertThat(run(0, "namespace list")).doesNotContain("shop");
         assertThat(run(0, "definitions import", PikaPrograms.FOLDER.resolve("definitions.json")))
                 .contains("3 exchanges, 4 queues and 5 bindings", "ha-mode")
                 .containsPattern("skipped +user .*guest");
@@ -206,10 +228,17 @@ final class ManagementCommandsIT {
             await().atMost(Duration.ofMinutes(1))
                     .untilAsserted(() ->
                             assertThat(run(0, "client list --queue confirmed")).contains("Pika"));
-            String id = client.clientConnections().list().connections().get(0).id();
+            String id = client.clientConnections().list().connections().stream()
+                    .filter(one -> one.library().contains("Pika"))
+                    .findAny()
+                    .orElseThrow()
+                    .id();
             assertThat(run(0, "client list --queue other")).doesNotContain("Pika");
             assertThat(run(0, "client describe " + id)).containsPattern("confirmed +1 +0 +yes +no");
 
+            assertThat(run(0, "client list --protocol grpc"))
+                    .contains("grpc-java")
+                    .doesNotContain("Pika");
             run(0, "client close " + id);
             await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> run(6, "client describe " + id));
         }
@@ -231,6 +260,8 @@ final class ManagementCommandsIT {
             List<Runnable> calls = List.of(
                     () -> eve.exchanges().describe("secret"),
                     () -> eve.exchanges().describe("absent"),
+                    () -> eve.exchanges().testRoute("secret", "", new TreeMap<>()),
+                    () -> eve.exchanges().testRoute("", "secret", new TreeMap<>()),
                     () -> eve.exchanges().declare(exchange),
                     () -> eve.exchanges().delete("secret", false),
                     () -> eve.exchanges().bind(binding),

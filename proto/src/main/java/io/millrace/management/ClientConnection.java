@@ -12,8 +12,10 @@ import org.jspecify.annotations.Nullable;
  * A client's connection at one moment.
  *
  * @param id unique in the cluster
- * @param protocol such as {@code AMQP 0-9-1}
+ * @param protocol {@link #GRPC}, {@link #KAFKA} or {@link #AMQP}
  * @param user empty for a client without a login
+ * @param clientName the client id, or the AMQP connection name; may be empty
+ * @param library the name and version of the client library; may be empty
  * @param peer the client's end
  * @param local the broker's end
  * @param isBlocked whether the broker has stopped accepting its messages
@@ -26,14 +28,22 @@ public record ClientConnection(
         String protocol,
         String namespace,
         String user,
+        String clientName,
+        String library,
         Address peer,
         Address local,
         boolean isTls,
         long connectedMillis,
+        QueueStatistics.Rate receivedBytes,
+        QueueStatistics.Rate sentBytes,
         int heartbeatSeconds,
         boolean isBlocked,
         Map<String, String> properties,
         List<Channel> channels) {
+    public static final String GRPC = "gRPC";
+    public static final String KAFKA = "Kafka";
+    public static final String AMQP = "AMQP 0-9-1";
+
     private static final int MAX_PROPERTIES = 16;
     private static final int MAX_PROPERTY_LENGTH = 256;
 
@@ -54,6 +64,29 @@ public record ClientConnection(
     /** @param prefetch 0: unlimited */
     public record Consumer(
             String tag, String queue, boolean isAckRequired, boolean isExclusive, int prefetch, int priority) {}
+
+    /** Returns a copy with the state that only AMQP connections have. */
+    public ClientConnection withSession(
+            int heartbeatSeconds, boolean isBlocked, Map<String, String> properties, List<Channel> channels) {
+        return new ClientConnection(
+                id,
+                broker,
+                protocol,
+                namespace,
+                user,
+                clientName,
+                library,
+                peer,
+                local,
+                isTls,
+                connectedMillis,
+                receivedBytes,
+                sentBytes,
+                heartbeatSeconds,
+                isBlocked,
+                properties,
+                channels);
+    }
 
     /** Returns both ends, such as {@code 10.0.0.7:50312 -> 10.0.0.1:5672}. */
     public String name() {

@@ -5,9 +5,11 @@ import java.util.List;
 /**
  * The result of an import. The numbers include equivalent objects that existed.
  *
+ * @param created how many of the counted objects are new
  * @param skipped all that the file contains and that was not applied
  */
-public record ImportReport(int namespaces, int exchanges, int queues, int bindings, List<Skipped> skipped) {
+public record ImportReport(
+        int namespaces, int exchanges, int queues, int bindings, int created, List<Skipped> skipped) {
     /**
      * @param kind such as {@code user}, {@code policy} or {@code queue}
      * @param vhost as in the file; empty if the item has none

@@ -31,7 +31,7 @@ public record QueueStatistics(
                 acked.plus(other.acked));
     }
 
-    /** A counter of messages, and how fast it has recently grown. */
+    /** A counter of messages or bytes, and how fast it has recently grown. */
     public record Rate(long total, double perSecond) {
         public static final Rate ZERO = new Rate(0, 0);
 

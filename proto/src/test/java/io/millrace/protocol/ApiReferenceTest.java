@@ -22,6 +22,7 @@ final class ApiReferenceTest {
             "transaction",
             "management",
             "admin",
+            "broker",
             "balance",
             "namespace",
             "access",

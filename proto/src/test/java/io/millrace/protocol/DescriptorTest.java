@@ -20,6 +20,7 @@ import io.millrace.internal.v1.ReplyConsumer;
 import io.millrace.internal.v1.StatusRequest;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateNamespaceRequest;
+import io.millrace.v1.DescribeBrokerRequest;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.ExchangeInfo;
 import io.millrace.v1.FetchResult;
@@ -69,6 +70,7 @@ class DescriptorTest {
                         CreateNamespaceRequest.getDescriptor(),
                         InitTransactionsRequest.getDescriptor(),
                         ExchangeInfo.getDescriptor(),
+                        DescribeBrokerRequest.getDescriptor(),
                         QueueCommand.getDescriptor(),
                         ConnectionsRequest.getDescriptor(),
                         ReplyConsumer.getDescriptor(),

@@ -16,13 +16,13 @@ import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.FrontEndFactory;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.manage.QueueMeter;
+import io.millrace.broker.manage.UnroutableMeter;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.error.FaultException;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -49,32 +49,31 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                 Math.max(1, Runtime.getRuntime().availableProcessors() / 4), NioIoHandler.newFactory());
         QueueRouter router = new QueueRouter(core, around);
         AmqpQueues queues = new AmqpQueues(core, config, router, around);
-        Publisher publisher = new Publisher(core, router, loops, InstantSource.system(), around);
+        Publisher publisher = new Publisher(core, router, loops, around.time(), around);
         ExchangesByVhost exchanges = new ExchangesByVhost(core, queues, around.calls());
         QueueMaintenance care = new QueueMaintenance(core, queues, exchanges, router, publisher, around);
         core.queues().dispatch().listen(care);
+        UnroutableMeter unroutable = new UnroutableMeter(core.management().survey(), around.time());
         Services services = new Services(
                 queues,
                 exchanges,
                 publisher,
+                unroutable,
                 core.admission(),
                 around.tls(),
                 core.clientLogins(),
                 core.namespaces(),
                 around.nanos(),
-                InstantSource.system(),
                 config.amqp().product(),
                 config.amqp().heartbeat(),
                 config.amqp().consumerTimeout(),
                 limits.maxAmqpBodyBytes());
         AmqpServer server =
-                new AmqpServer(loops, services, around.connectionLimits().apply("AMQP"));
+                new AmqpServer(loops, services, around.connectionLimits().apply("AMQP"), around.sockets());
         QueueMeter meter = new QueueMeter(
-                core.partitions(),
-                core.queues().dispatch(),
-                core.management().clients().brokers());
+                core.partitions(), core.queues().dispatch(), core.management().survey());
         core.management().install(new AmqpMessaging(services, core.partitions(), meter, loops));
-        core.management().clients().add(server.clients(config.cluster().brokerId()));
+
         Running running = new Running(server, router, loops, new AmqpPorts(config, core, around));
         queues.deleteAbandoned();
         try {
@@ -86,6 +85,7 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
         repeat(around, meter::sample, QueueMeter.INTERVAL);
         repeat(around, publisher::tidy, TIDY_PAUSE);
         repeat(around, exchanges::tidy, TIDY_PAUSE);
+        repeat(around, unroutable::forgetDeleted, LOOK_PAUSE);
         repeat(around, care::deleteUnused, LOOK_PAUSE);
         repeat(around, publisher::reportExpiring, LOOK_PAUSE);
         around.metrics().gauge("millrace.amqp.connections", "Number of open AMQP connections", server::connections);
@@ -99,6 +99,9 @@ public final class AmqpFrontEndFactory implements FrontEndFactory {
                         "millrace.amqp.late.acks",
                         "AMQP acks that arrived after the lease of their message had expired",
                         server::lateAcks);
+        around.metrics()
+                .counter(
+                        "millrace.amqp.unroutable", "Published AMQP messages that reached no queue", unroutable::total);
         return running;
     }
 

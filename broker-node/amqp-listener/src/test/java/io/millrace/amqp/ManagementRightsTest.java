@@ -1,6 +1,7 @@
 package io.millrace.amqp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Connection;
 import io.millrace.broker.fixture.SecuredBroker;
@@ -9,6 +10,7 @@ import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,7 +69,14 @@ class ManagementRightsTest {
                 secured.allow("ann", AccessOperation.ACCESS_MONITOR, AccessResourceKind.ACCESS_CLUSTER, "");
                 assertThat(ann.get(path)).contains("'user':'root'", "'ssl':true");
                 ann.expect(401, "DELETE " + path, "");
+                ann.expect(401, "DELETE connections/username/root", "");
+                root.expect(204, "DELETE connections/username/ann", "");
+                assertThat(root.get("connections/username/root?columns=user")).isEqualTo("[{'user':'root'}]");
                 assertThat(connection.isOpen()).isTrue();
+                Connection own =
+                        secured.clients("ann", SecuredBroker.PASSWORD, true).newConnection();
+                ann.expect(204, "DELETE connections/username/ann", "");
+                await().atMost(Duration.ofMinutes(1)).until(() -> !own.isOpen());
             }
         }
     }

@@ -27,6 +27,7 @@ import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.metrics.Rebalances;
 import io.millrace.kafka.wire.KafkaServer;
 import io.millrace.kafka.wire.WarmUp;
+import io.millrace.management.ClientConnection;
 import io.millrace.time.Time;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -231,7 +232,8 @@ public final class KafkaFrontEndFactory implements FrontEndFactory {
                         around.tls(),
                         core.clientLogins(),
                         config.kafka().threads(),
-                        around.connectionLimits().apply("Kafka"),
+                        around.connectionLimits().apply(ClientConnection.KAFKA),
+                        around.sockets(),
                         Math.max(frameBytes, config.kafka().maxRequestBytes()),
                         frameBytes,
                         config.kafka().idleTime(),

@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.net.ConnectedClient;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.produce.AppendOrder;
 import io.millrace.error.ErrorCode;
@@ -106,7 +107,7 @@ final class ClusterView implements Routes, ClusterHealth {
                 new AppendOrder(),
                 new SeenGaps(),
                 new LastTransaction(),
-                new ClientLink(new CompletableFuture<>(), reason -> {}),
+                new ClientLink(new ConnectedClient(), new CompletableFuture<>(), reason -> {}),
                 ForkJoinPool.commonPool(),
                 new ArrayDeque<>());
         return response.cast(api.handler().answer(request, call).get(30, TimeUnit.SECONDS));

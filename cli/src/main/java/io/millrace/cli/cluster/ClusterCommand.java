@@ -9,6 +9,7 @@ import picocli.CommandLine.Command;
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             ClusterStatusCommand.class,
+            ClusterBrokerCommand.class,
             ClusterHistoryCommand.class,
             ClusterBalanceCommand.class,
             ClusterAddCommand.class,
@@ -30,7 +31,7 @@ import picocli.CommandLine.Command;
 public final class ClusterCommand extends CommandGroup {
     public ClusterCommand() {
         super(
-                "missing subcommand: expected status, history, balance, add, drain, replace, remove, replication, finalize,"
+                "missing subcommand: expected status, broker, history, balance, add, drain, replace, remove, replication, finalize,"
                         + " secure or local");
     }
 }

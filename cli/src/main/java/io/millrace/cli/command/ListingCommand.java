@@ -1,6 +1,7 @@
 package io.millrace.cli.command;
 
 import io.millrace.cli.output.Table;
+import java.util.List;
 import picocli.CommandLine.Mixin;
 
 /**
@@ -21,5 +22,16 @@ public abstract class ListingCommand extends ClientCommand {
 
     protected final void print(Table table) {
         output.print(terminal, table);
+    }
+
+    /** Ends a command that has printed what all brokers report. */
+    protected static ExitCode requireComplete(List<Integer> missingBrokers) {
+        if (!missingBrokers.isEmpty()) {
+            throw new CliException(
+                    ExitCode.UNAVAILABLE,
+                    "the list is incomplete, because the brokers " + missingBrokers
+                            + " did not respond; see 'millrace cluster status'");
+        }
+        return ExitCode.OK;
     }
 }

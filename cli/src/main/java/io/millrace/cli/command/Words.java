@@ -39,4 +39,9 @@ public final class Words {
     public static String exchange(String name) {
         return name.isEmpty() ? "(default)" : name;
     }
+
+    /** Returns a dash in place of an empty text. */
+    public static String orDash(String text) {
+        return text.isEmpty() ? "-" : text;
+    }
 }

@@ -5,10 +5,15 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "client",
-        header = "List and close the connections of AMQP clients.",
+        header = "List and close client connections, and show refusals.",
         description = "Covers all brokers, and all namespaces unless one is selected.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {ConnectionListCommand.class, ConnectionDescribeCommand.class, ConnectionCloseCommand.class},
+        subcommands = {
+            ConnectionListCommand.class,
+            ConnectionDescribeCommand.class,
+            ConnectionCloseCommand.class,
+            RefusalsCommand.class
+        },
         footer = {
             "",
             "Examples:",
@@ -18,6 +23,6 @@ import picocli.CommandLine.Command;
         })
 public final class ConnectionCommand extends CommandGroup {
     public ConnectionCommand() {
-        super("missing subcommand: expected list, describe or close");
+        super("missing subcommand: expected list, describe, close or refusals");
     }
 }

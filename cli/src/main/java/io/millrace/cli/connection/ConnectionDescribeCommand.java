@@ -8,6 +8,7 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
 import io.millrace.management.ClientConnection;
+import io.millrace.management.QueueStatistics;
 import java.time.Instant;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -29,9 +30,24 @@ final class ConnectionDescribeCommand extends ListingCommand {
         }
         print("connection " + found.name() + " (broker " + found.broker() + ")");
         print("protocol   " + found.protocol() + (found.isTls() ? " over TLS" : ""));
+        print("name       " + Words.orDash(Legible.text(found.clientName())));
+        print("library    " + Words.orDash(Legible.text(found.library())));
         print("user       " + (found.user().isEmpty() ? "-" : Legible.text(found.user())));
         print("namespace  " + found.namespace());
         print("since      " + Instant.ofEpochMilli(found.connectedMillis()));
+        print("received   " + traffic(found.receivedBytes()));
+        print("sent       " + traffic(found.sentBytes()));
+        if (found.protocol().equals(ClientConnection.AMQP)) {
+            printSession(found);
+        }
+        return ExitCode.OK;
+    }
+
+    private static String traffic(QueueStatistics.Rate bytes) {
+        return Figures.bytes(bytes.total()) + " (" + ConnectionListCommand.rate(bytes) + ")";
+    }
+
+    private void printSession(ClientConnection found) {
         print("heartbeat  " + (found.heartbeatSeconds() == 0 ? "off" : found.heartbeatSeconds() + " s"));
         print("blocked    " + Words.of(found.isBlocked()));
         print("properties " + Legible.text(Words.of(found.properties())));
@@ -61,7 +77,6 @@ final class ConnectionDescribeCommand extends ListingCommand {
         print(channels);
         print("");
         print(consumers);
-        return ExitCode.OK;
     }
 
     private static String limit(int prefetch) {

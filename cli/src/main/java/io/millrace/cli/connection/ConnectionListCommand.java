@@ -1,6 +1,5 @@
 package io.millrace.cli.connection;
 
-import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Words;
@@ -9,6 +8,7 @@ import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
 import io.millrace.management.ClientConnection;
 import io.millrace.management.ConnectionListing;
+import io.millrace.management.QueueStatistics;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +22,26 @@ import picocli.CommandLine.Option;
                 + " respond.",
         footer = {"", "Examples:", "  millrace client list", "  millrace client list --queue jobs -o json"})
 final class ConnectionListCommand extends ListingCommand {
-    @Option(names = "--queue", paramLabel = "NAME", description = "List only connections that consume from this queue.")
+    @Option(
+            names = "--queue",
+            paramLabel = "NAME",
+            description = "List only AMQP connections that consume from this queue.")
     private @Nullable String queue;
+
+    @Option(names = "--protocol", paramLabel = "NAME", description = "List only connections of grpc, kafka or amqp.")
+    private @Nullable Protocol protocol;
+
+    enum Protocol {
+        GRPC(ClientConnection.GRPC),
+        KAFKA(ClientConnection.KAFKA),
+        AMQP(ClientConnection.AMQP);
+
+        private final String text;
+
+        Protocol(String text) {
+            this.text = text;
+        }
+    }
 
     @Override
     protected ExitCode run(MillraceClient client) {
@@ -31,6 +49,7 @@ final class ConnectionListCommand extends ListingCommand {
         String namespace = client.config().namespace();
         List<ClientConnection> selected = listing.connections().stream()
                 .filter(one -> namespace.isEmpty() || one.namespace().equals(namespace))
+                .filter(one -> protocol == null || one.protocol().equals(protocol.text))
                 .filter(one -> queue == null
                         || consumers(one).anyMatch(consumer -> consumer.queue().equals(queue)))
                 .toList();
@@ -39,13 +58,7 @@ final class ConnectionListCommand extends ListingCommand {
         } else {
             print(table(selected));
         }
-        if (!listing.missingBrokers().isEmpty()) {
-            throw new CliException(
-                    ExitCode.UNAVAILABLE,
-                    "the list is incomplete, because the brokers " + listing.missingBrokers()
-                            + " did not respond; see 'millrace cluster status'");
-        }
-        return ExitCode.OK;
+        return requireComplete(listing.missingBrokers());
     }
 
     private static Stream<ClientConnection.Consumer> consumers(ClientConnection one) {
@@ -56,31 +69,39 @@ final class ConnectionListCommand extends ListingCommand {
         Table table = new Table(
                 "ID",
                 ">BROKER",
+                "PROTOCOL",
+                "TLS",
                 "ADDRESS",
                 "USER",
                 "NAMESPACE",
-                "BLOCKED",
-                ">CHANNELS",
-                ">CONSUMERS",
+                ">IN",
+                ">OUT",
                 ">UNACKED",
-                "NAME");
+                "NAME",
+                "LIBRARY");
         for (ClientConnection one : connections) {
             long unacked = one.channels().stream()
                     .mapToLong(ClientConnection.Channel::unacked)
                     .sum();
-            String product = one.properties().getOrDefault("product", "-");
+
             table.row(
                     one.id(),
                     one.broker(),
+                    one.protocol(),
+                    Words.of(one.isTls()),
                     one.peer(),
-                    one.user().isEmpty() ? "-" : one.user(),
+                    Words.orDash(one.user()),
                     one.namespace(),
-                    Words.of(one.isBlocked()),
-                    one.channels().size(),
-                    consumers(one).count(),
-                    Figures.count(unacked),
-                    one.properties().getOrDefault("connection_name", product));
+                    one.isBlocked() ? "blocked" : rate(one.receivedBytes()),
+                    rate(one.sentBytes()),
+                    one.channels().isEmpty() ? "-" : Figures.count(unacked),
+                    Words.orDash(one.clientName()),
+                    Words.orDash(one.library()));
         }
         return table;
+    }
+
+    static String rate(QueueStatistics.Rate bytes) {
+        return Figures.bytes(Math.round(bytes.perSecond())) + "/s";
     }
 }

@@ -11,6 +11,7 @@ import io.millrace.management.ImportReport;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -32,9 +33,15 @@ final class DefinitionsImportCommand extends ListingCommand {
     @Mixin
     private ScopeOption scope = new ScopeOption();
 
+    @Option(names = "--dry-run", description = "Show the result, but change nothing.")
+    private boolean isDryRun;
+
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        ImportReport report = client.definitions().importJson(WholeInput.text(file, terminal), scope.of(client));
+        String json = WholeInput.text(file, terminal);
+        ImportReport report = isDryRun
+                ? client.definitions().previewJson(json, scope.of(client))
+                : client.definitions().importJson(json, scope.of(client));
         if (isForScripts()) {
             printValue(report);
         } else {
@@ -42,15 +49,18 @@ final class DefinitionsImportCommand extends ListingCommand {
         }
         if (report.hasFailures()) {
             throw new CliException(
-                    ExitCode.REFUSED, "the import is incomplete; correct the items that failed, and repeat it");
+                    ExitCode.REFUSED,
+                    "the import " + (isDryRun ? "would be" : "is")
+                            + " incomplete; correct the items that failed, and repeat it");
         }
         return ExitCode.OK;
     }
 
     private void printReport(ImportReport report) {
-        print("imported " + Figures.count(report.namespaces(), "namespace") + ", "
+        print((isDryRun ? "would import " : "imported ") + Figures.count(report.namespaces(), "namespace") + ", "
                 + Figures.count(report.exchanges(), "exchange") + ", " + Figures.count(report.queues(), "queue")
-                + " and " + Figures.count(report.bindings(), "binding"));
+                + " and " + Figures.count(report.bindings(), "binding") + " (" + Figures.count(report.created())
+                + " new)");
         if (report.skipped().isEmpty()) {
             return;
         }

@@ -9,6 +9,7 @@ import io.millrace.management.BindingDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -20,14 +21,29 @@ final class ExchangeBindingsCommand extends ListingCommand {
     @Parameters(paramLabel = "EXCHANGE", arity = "0..1", description = "Source exchange. Default: all exchanges.")
     private @Nullable String source;
 
+    @Option(names = "--queue", paramLabel = "NAME", description = "List only the bindings to this queue.")
+    private @Nullable String queue;
+
     @Override
-    protected ExitCode run(MillraceClient client) {
+    protected void check() {
+        rejectIf(source != null && queue != null, "specify an exchange or --queue, not both");
+    }
+
+    private List<BindingDefinition> bindings(MillraceClient client) {
+        if (queue != null) {
+            var unused = client.amqpQueues().describe(queue); // fails if the queue does not exist
+            return client.exchanges().bindingsTo(queue);
+        }
         if (source != null) {
             var unused = client.exchanges().describe(source); // fails if the exchange does not exist
+            return client.exchanges().bindings(source);
         }
-        List<BindingDefinition> bindings = source == null
-                ? client.exchanges().bindings()
-                : client.exchanges().bindings(source);
+        return client.exchanges().bindings();
+    }
+
+    @Override
+    protected ExitCode run(MillraceClient client) {
+        List<BindingDefinition> bindings = bindings(client);
         if (isForScripts()) {
             printValue(bindings);
             return ExitCode.OK;

@@ -14,6 +14,8 @@ import picocli.CommandLine.Command;
             ExchangeUnbindCommand.class,
             ExchangeBindingsCommand.class,
             ExchangePublishCommand.class,
+            ExchangeRouteCommand.class,
+            ExchangeUnroutableCommand.class,
             ExchangeDeleteCommand.class
         },
         footer = {
@@ -27,6 +29,7 @@ import picocli.CommandLine.Command;
         })
 public final class ExchangeCommand extends CommandGroup {
     public ExchangeCommand() {
-        super("missing subcommand: expected declare, list, bind, unbind, bindings, publish or delete");
+        super(
+                "missing subcommand: expected declare, list, bind, unbind, bindings, publish, route, unroutable or delete");
     }
 }

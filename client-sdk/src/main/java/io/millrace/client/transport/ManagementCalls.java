@@ -2,6 +2,7 @@ package io.millrace.client.transport;
 
 import io.millrace.v1.BindRequest;
 import io.millrace.v1.BindResponse;
+import io.millrace.v1.BrokerServiceGrpc;
 import io.millrace.v1.ConnectionServiceGrpc;
 import io.millrace.v1.DeclareAmqpQueueRequest;
 import io.millrace.v1.DeclareAmqpQueueResponse;
@@ -11,6 +12,8 @@ import io.millrace.v1.DeleteAmqpQueueRequest;
 import io.millrace.v1.DeleteAmqpQueueResponse;
 import io.millrace.v1.DeleteExchangeRequest;
 import io.millrace.v1.DeleteExchangeResponse;
+import io.millrace.v1.DescribeBrokerRequest;
+import io.millrace.v1.DescribeBrokerResponse;
 import io.millrace.v1.DescribeConnectionRequest;
 import io.millrace.v1.DescribeConnectionResponse;
 import io.millrace.v1.DescribeExchangeRequest;
@@ -32,14 +35,20 @@ import io.millrace.v1.ListConnectionsRequest;
 import io.millrace.v1.ListConnectionsResponse;
 import io.millrace.v1.ListExchangesRequest;
 import io.millrace.v1.ListExchangesResponse;
+import io.millrace.v1.ListRefusalsRequest;
+import io.millrace.v1.ListRefusalsResponse;
+import io.millrace.v1.ListUnroutableRequest;
+import io.millrace.v1.ListUnroutableResponse;
 import io.millrace.v1.PublishMessageRequest;
 import io.millrace.v1.PublishMessageResponse;
 import io.millrace.v1.PurgeAmqpQueueRequest;
 import io.millrace.v1.PurgeAmqpQueueResponse;
+import io.millrace.v1.TestRouteRequest;
+import io.millrace.v1.TestRouteResponse;
 import io.millrace.v1.UnbindRequest;
 import io.millrace.v1.UnbindResponse;
 
-/** The calls for exchanges, AMQP queues, definitions and connections. */
+/** The calls for exchanges, AMQP queues, definitions, connections and brokers. */
 public final class ManagementCalls {
     public static final Unary<ListExchangesRequest, ListExchangesResponse> LIST_EXCHANGES =
             Unary.repeatable(ExchangeServiceGrpc.getListExchangesMethod());
@@ -78,6 +87,15 @@ public final class ManagementCalls {
             Unary.repeatable(ConnectionServiceGrpc.getDescribeConnectionMethod());
     public static final Unary<DisconnectRequest, DisconnectResponse> DISCONNECT =
             Unary.once(ConnectionServiceGrpc.getDisconnectMethod());
+
+    public static final Unary<ListRefusalsRequest, ListRefusalsResponse> LIST_REFUSALS =
+            Unary.repeatable(ConnectionServiceGrpc.getListRefusalsMethod());
+    public static final Unary<TestRouteRequest, TestRouteResponse> TEST_ROUTE =
+            Unary.repeatable(ExchangeServiceGrpc.getTestRouteMethod());
+    public static final Unary<ListUnroutableRequest, ListUnroutableResponse> LIST_UNROUTABLE =
+            Unary.repeatable(ExchangeServiceGrpc.getListUnroutableMethod());
+    public static final Unary<DescribeBrokerRequest, DescribeBrokerResponse> DESCRIBE_BROKER =
+            Unary.repeatable(BrokerServiceGrpc.getDescribeBrokerMethod());
 
     private ManagementCalls() {}
 }

@@ -1,11 +1,14 @@
 package io.millrace.management.wire;
 
 import io.millrace.management.ClientConnection;
+import io.millrace.management.ClientRefusal;
 import io.millrace.v1.ChannelInfo;
 import io.millrace.v1.ConnectionInfo;
 import io.millrace.v1.ConsumerInfo;
+import io.millrace.v1.ListRefusalsResponse;
+import java.util.List;
 
-/** Converts client connections. Pure. */
+/** Converts client connections and refusals. Pure. */
 public final class ConnectionWire {
     private ConnectionWire() {}
 
@@ -16,12 +19,16 @@ public final class ConnectionWire {
                 .setProtocol(connection.protocol())
                 .setNamespace(connection.namespace())
                 .setUser(connection.user())
+                .setClientName(connection.clientName())
+                .setLibrary(connection.library())
                 .setPeerHost(connection.peer().host())
                 .setPeerPort(connection.peer().port())
                 .setLocalHost(connection.local().host())
                 .setLocalPort(connection.local().port())
                 .setTls(connection.isTls())
                 .setConnectedMillis(connection.connectedMillis())
+                .setReceivedBytes(DefinitionWire.encode(connection.receivedBytes()))
+                .setSentBytes(DefinitionWire.encode(connection.sentBytes()))
                 .setHeartbeatSeconds(connection.heartbeatSeconds())
                 .setBlocked(connection.isBlocked())
                 .putAllProperties(connection.properties())
@@ -56,6 +63,37 @@ public final class ConnectionWire {
                 .build();
     }
 
+    public static ListRefusalsResponse encode(ClientRefusal.Listing listing) {
+        ListRefusalsResponse.Builder wire = ListRefusalsResponse.newBuilder();
+        for (ClientRefusal refusal : listing.refusals()) {
+            wire.addRefusalsBuilder()
+                    .setBroker(refusal.broker())
+                    .setProtocol(refusal.protocol())
+                    .setPeerHost(refusal.host())
+                    .setUser(refusal.user())
+                    .setClientName(refusal.clientName())
+                    .setReason(refusal.reason())
+                    .setCount(refusal.count())
+                    .setLastMillis(refusal.lastMillis());
+        }
+        return wire.addAllMissingBrokers(listing.missingBrokers()).build();
+    }
+
+    public static ClientRefusal.Listing decode(ListRefusalsResponse wire) {
+        List<ClientRefusal> refusals = wire.getRefusalsList().stream()
+                .map(one -> new ClientRefusal(
+                        one.getBroker(),
+                        one.getProtocol(),
+                        one.getPeerHost(),
+                        one.getUser(),
+                        one.getClientName(),
+                        one.getReason(),
+                        one.getCount(),
+                        one.getLastMillis()))
+                .toList();
+        return new ClientRefusal.Listing(refusals, wire.getMissingBrokersList());
+    }
+
     public static ClientConnection decode(ConnectionInfo wire) {
         return new ClientConnection(
                 wire.getId(),
@@ -63,10 +101,14 @@ public final class ConnectionWire {
                 wire.getProtocol(),
                 wire.getNamespace(),
                 wire.getUser(),
+                wire.getClientName(),
+                wire.getLibrary(),
                 new ClientConnection.Address(wire.getPeerHost(), wire.getPeerPort()),
                 new ClientConnection.Address(wire.getLocalHost(), wire.getLocalPort()),
                 wire.getTls(),
                 wire.getConnectedMillis(),
+                DefinitionWire.decode(wire.getReceivedBytes()),
+                DefinitionWire.decode(wire.getSentBytes()),
                 wire.getHeartbeatSeconds(),
                 wire.getBlocked(),
                 wire.getPropertiesMap(),

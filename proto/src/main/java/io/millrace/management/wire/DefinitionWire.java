@@ -67,7 +67,7 @@ public final class DefinitionWire {
                 .build();
     }
 
-    private static MessageRate encode(QueueStatistics.Rate rate) {
+    static MessageRate encode(QueueStatistics.Rate rate) {
         return MessageRate.newBuilder()
                 .setTotal(rate.total())
                 .setPerSecond(rate.perSecond())
@@ -79,7 +79,8 @@ public final class DefinitionWire {
                 .setNamespaces(report.namespaces())
                 .setExchanges(report.exchanges())
                 .setQueues(report.queues())
-                .setBindings(report.bindings());
+                .setBindings(report.bindings())
+                .setCreated(report.created());
         for (ImportReport.Skipped item : report.skipped()) {
             wire.addSkippedBuilder()
                     .setKind(item.kind())
@@ -133,7 +134,7 @@ public final class DefinitionWire {
                 decode(wire.getAcked()));
     }
 
-    private static QueueStatistics.Rate decode(MessageRate wire) {
+    static QueueStatistics.Rate decode(MessageRate wire) {
         return new QueueStatistics.Rate(wire.getTotal(), wire.getPerSecond());
     }
 
@@ -143,7 +144,12 @@ public final class DefinitionWire {
                         item.getKind(), item.getVhost(), item.getName(), item.getReason(), item.getFailure()))
                 .toList();
         return new ImportReport(
-                wire.getNamespaces(), wire.getExchanges(), wire.getQueues(), wire.getBindings(), skipped);
+                wire.getNamespaces(),
+                wire.getExchanges(),
+                wire.getQueues(),
+                wire.getBindings(),
+                wire.getCreated(),
+                skipped);
     }
 
     private static QueueDefinition.Kind kind(AmqpQueueInfo wire) {

@@ -1,8 +1,10 @@
 package io.millrace.amqp.http;
 
 import com.google.common.collect.Lists;
+import io.millrace.amqp.server.AmqpLogins;
 import io.millrace.broker.manage.Clients;
 import io.millrace.management.ClientConnection;
+import io.millrace.management.ConnectionListing;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +38,10 @@ record ClientEndpoints(Clients clients) {
                     request ->
                             request.view().list(channels(connections(request)).toList(), OpenChannel::json));
         }
+        routes.get(
+                "connections/username/:name",
+                request -> request.view().list(ofUser(request), StatusFormat::connection));
+        routes.add("DELETE", "connections/username/:name", this::closeOfUser);
         routes.get("connections/:name", request -> request.view().one(StatusFormat.connection(named(request))));
         routes.get(
                 "connections/:name/channels",
@@ -55,9 +61,27 @@ record ClientEndpoints(Clients clients) {
         return ApiResponse.NO_CONTENT;
     }
 
+    private List<ClientConnection> ofUser(ApiRequest request) {
+        return connections(request).stream()
+                .filter(connection -> AmqpLogins.shownUser(connection.user()).equals(request.name()))
+                .toList();
+    }
+
+    private ApiResponse closeOfUser(ApiRequest request) {
+        ofUser(request).forEach(connection -> clients.close(request.caller(), connection, request.reason()));
+        return ApiResponse.NO_CONTENT;
+    }
+
+    /** RabbitMQ's tools know no other protocols. */
+    static List<ClientConnection> amqp(ConnectionListing all) {
+        return all.connections().stream()
+                .filter(connection -> connection.protocol().equals(ClientConnection.AMQP))
+                .toList();
+    }
+
     private List<ClientConnection> connections(ApiRequest request) {
         String namespace = request.caller().namespace().name();
-        return clients.list(request.caller()).connections().stream()
+        return amqp(clients.list(request.caller())).stream()
                 .filter(connection ->
                         !request.hasVhost() || connection.namespace().equals(namespace))
                 .sorted(Comparator.comparing(ClientConnection::name))

@@ -101,7 +101,7 @@ record ClusterEndpoints(int self, Core core, ClusterHealth health, List<OpenPort
         QueueStatistics totals =
                 request.callers().stream().map(this::totals).reduce(QueueStatistics.ZERO, QueueStatistics::plus);
         List<ClientConnection> connections =
-                core.management().clients().list(request.caller()).connections();
+                ClientEndpoints.amqp(core.management().clients().list(request.caller()));
         Map<String, Object> objects = new HashMap<>();
         objects.put("queues", request.collect(messaging::queues).size());
         objects.put("exchanges", request.collect(messaging::exchanges).size());

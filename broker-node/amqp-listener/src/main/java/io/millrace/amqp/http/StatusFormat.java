@@ -65,11 +65,13 @@ final class StatusFormat {
                         statistics.redelivered(),
                         "ack",
                         statistics.acked())
-                .forEach((name, rate) -> {
-                    json.put(name, rate.total());
-                    json.put(name + "_details", Map.of("rate", Math.round(rate.perSecond() * 100) / 100.0));
-                });
+                .forEach((name, rate) -> putRate(json, name, rate));
         return json;
+    }
+
+    private static void putRate(Map<String, Object> json, String name, QueueStatistics.Rate rate) {
+        json.put(name, rate.total());
+        json.put(name + "_details", Map.of("rate", Math.round(rate.perSecond() * 100) / 100.0));
     }
 
     static Map<String, Object> connection(ClientConnection connection) {
@@ -82,6 +84,8 @@ final class StatusFormat {
         json.put("port", connection.local().port());
         json.put("ssl", connection.isTls());
         json.put("connected_at", connection.connectedMillis());
+        putRate(json, "recv_oct", connection.receivedBytes());
+        putRate(json, "send_oct", connection.sentBytes());
         json.put("timeout", connection.heartbeatSeconds());
         json.put("channels", connection.channels().size());
         json.put("client_properties", connection.properties());

@@ -4,16 +4,15 @@ import com.google.common.base.Splitter;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Declaration;
 import io.millrace.amqp.queue.Vhosts;
-import io.millrace.amqp.server.Rights;
 import io.millrace.amqp.server.Services;
 import io.millrace.amqp.topology.AmqpExchanges;
-import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Names;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.manage.Declarations;
 import io.millrace.broker.manage.JsonValues;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.manage.QueueMeter;
@@ -32,6 +31,8 @@ import io.millrace.management.ExchangeMessage;
 import io.millrace.management.MessageRequest;
 import io.millrace.management.QueueDefinition;
 import io.millrace.management.QueueStatistics;
+import io.millrace.management.RouteReport;
+import io.millrace.management.UnroutableCount;
 import io.netty.channel.EventLoopGroup;
 import java.util.Comparator;
 import java.util.List;
@@ -54,6 +55,7 @@ public final class AmqpMessaging implements Messaging {
     private final QueueMeter meter;
     private final BlockingCalls calls;
     private final MessageTransfers transfers;
+    private final TopologyChanges changes;
 
     public AmqpMessaging(Services services, Partitions partitions, QueueMeter meter, EventLoopGroup loops) {
         this.services = services;
@@ -61,6 +63,21 @@ public final class AmqpMessaging implements Messaging {
         this.meter = meter;
         this.calls = new BlockingCalls(services.admission(), services.nanos());
         this.transfers = new MessageTransfers(services, calls, loops);
+        this.changes = new AppliedChanges(services, calls);
+    }
+
+    private AmqpMessaging(AmqpMessaging real, TopologyChanges changes) {
+        this.services = real.services;
+        this.partitions = real.partitions;
+        this.meter = real.meter;
+        this.calls = real.calls;
+        this.transfers = real.transfers;
+        this.changes = changes;
+    }
+
+    @Override
+    public Declarations preview() {
+        return new AmqpMessaging(this, new PreviewedChanges(services));
     }
 
     // ---- exchanges
@@ -122,14 +139,7 @@ public final class AmqpMessaging implements Messaging {
                 wanted.internal(),
                 false,
                 wanted.arguments());
-        boolean isNew = stored(caller).get(name) == null;
-        return calls.run(
-                caller,
-                method,
-                "exchange/" + name,
-                () -> exchanges
-                        .declare(method, () -> Rights.check(caller, Rights.ofCreation(method)))
-                        .thenApply(done -> isNew));
+        return changes.declareExchange(caller, method);
     }
 
     @Override
@@ -203,15 +213,7 @@ public final class AmqpMessaging implements Messaging {
                 binding.routingKey(),
                 false,
                 known.orElse(binding).arguments());
-        AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
-        return calls.run(caller, method, "exchange/" + binding.source(), () -> {
-            exchanges.checkBind(method);
-            if (binding.isToQueue() && (isAdded || known.isPresent())) {
-                var unused =
-                        services.queues().get(caller.qualify(binding.destination()), MessageTransfers.NO_CONNECTION);
-            }
-            return exchanges.bind(method).thenApply(done -> known.isPresent() != isAdded);
-        });
+        return changes.bind(caller, method, known.isPresent());
     }
 
     /** Returns the existing binding with the same JSON form. Its integers may have another width. */
@@ -293,19 +295,7 @@ public final class AmqpMessaging implements Messaging {
         }
         var method = new ClientMethod.QueueDeclare(
                 name, false, queue.durable(), false, queue.autoDelete(), false, arguments);
-        var wanted = new AmqpQueues.Wanted(caller.qualify(name), queue.durable(), false, queue.autoDelete(), arguments);
-        AmqpQueue known = services.queues().find(wanted.queue());
-        return calls.run(caller, method, resource, () -> {
-            if (known != null) {
-                checkSamePolicy(queueOf(known), queue);
-            }
-            return services.queues()
-                    .declare(
-                            wanted,
-                            MessageTransfers.NO_CONNECTION,
-                            () -> Rights.check(caller, Rights.ofCreation(method)))
-                    .thenApply(done -> known == null);
-        });
+        return changes.declareQueue(caller, method, known -> checkSamePolicy(queueOf(known), queue));
     }
 
     /** A declaration does not compare the arguments of a policy, so a changed policy would seem to be applied. */
@@ -358,5 +348,15 @@ public final class AmqpMessaging implements Messaging {
     @Override
     public List<MessageRequest.Result> get(Caller caller, MessageRequest request) {
         return transfers.get(caller, request);
+    }
+
+    @Override
+    public RouteReport testRoute(Caller caller, ExchangeMessage message) {
+        return transfers.testRoute(caller, message);
+    }
+
+    @Override
+    public UnroutableCount.Listing unroutable(Caller caller) {
+        return services.unroutable().list(caller);
     }
 }

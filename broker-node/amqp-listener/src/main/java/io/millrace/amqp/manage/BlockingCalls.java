@@ -44,11 +44,28 @@ public record BlockingCalls(Admission admission, LongSupplier nanos) {
         return Waiting.await(result, resource, nanos.getAsLong() + TIMEOUT.toNanos(), nanos);
     }
 
-    private static Throwable translated(Throwable failure, String resource) {
-        String message = String.valueOf(failure.getMessage());
-        if (!(failure instanceof AmqpException refusal)) {
-            return failure instanceof MalformedFieldException ? Faults.invalid(resource, message) : failure;
+    /** Runs synchronous code of the listener. */
+    static <T> T translating(String resource, Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (AmqpException e) {
+            throw faultOf(e, resource);
+        } catch (MalformedFieldException e) {
+            throw Faults.failed(ErrorCode.INVALID_REQUEST, resource, String.valueOf(e.getMessage()), e);
         }
+    }
+
+    private static Throwable translated(Throwable failure, String resource) {
+        if (failure instanceof AmqpException refusal) {
+            return faultOf(refusal, resource);
+        }
+        return failure instanceof MalformedFieldException
+                ? Faults.invalid(resource, String.valueOf(failure.getMessage()))
+                : failure;
+    }
+
+    private static FaultException faultOf(AmqpException refusal, String resource) {
+        String message = String.valueOf(refusal.getMessage());
         return switch (refusal.code()) {
             case ACCESS_REFUSED -> Faults.failed(ErrorCode.NOT_AUTHORIZED, resource, message);
             case NOT_FOUND ->

@@ -5,13 +5,19 @@ import io.millrace.amqp.publish.Envelope;
 import io.millrace.amqp.publish.Publisher;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Message;
+import io.millrace.amqp.route.Binding;
+import io.millrace.amqp.route.RoutedMessage;
 import io.millrace.amqp.server.AmqpLogins;
 import io.millrace.amqp.server.Rights;
 import io.millrace.amqp.server.Services;
+import io.millrace.amqp.state.RoutingKeys;
 import io.millrace.amqp.topology.AmqpExchanges;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
+import io.millrace.amqp.wire.Properties;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.common.Faults;
@@ -20,6 +26,7 @@ import io.millrace.fields.ContentProperties;
 import io.millrace.fields.MalformedFieldException;
 import io.millrace.management.ExchangeMessage;
 import io.millrace.management.MessageRequest;
+import io.millrace.management.RouteReport;
 import io.netty.channel.EventLoopGroup;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,6 +70,7 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
             throw AmqpException.preconditionFailed("direct reply-to requires an AMQP channel");
         }
         if (!envelope.isRouted()) {
+            services.unroutable().add(caller.qualify(message.exchange()), message.routingKey());
             return CompletableFuture.completedFuture(false);
         }
         if (services.publisher().isBlocked()) {
@@ -85,6 +93,29 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
             }
         });
         return stored;
+    }
+
+    RouteReport testRoute(Caller caller, ExchangeMessage message) {
+        String exchange = message.exchange();
+        BlockingCalls.checkEncodable(message.properties(), exchange, message.routingKey());
+        return BlockingCalls.translating("exchange/" + exchange, () -> {
+            byte[] properties = ContentProperties.encode(message.properties());
+            Map<String, @Nullable Object> headers =
+                    Properties.readPublished(properties).headers();
+            List<String> keys = RoutingKeys.of(message.routingKey(), headers);
+            if (exchange.isEmpty()) {
+                keys.forEach(queue -> caller.check(Operation.DESCRIBE, Resource.queue(queue)));
+            } else {
+                caller.check(Operation.DESCRIBE, Resource.topic(exchange));
+            }
+            return services.exchanges()
+                    .of(caller.namespace())
+                    .explain(exchange, new RoutedMessage(keys, headers, properties), to -> isVisible(caller, to));
+        });
+    }
+
+    private static boolean isVisible(Caller caller, Binding.Destination to) {
+        return caller.may(Operation.DESCRIBE, to.isQueue() ? Resource.queue(to.name()) : Resource.topic(to.name()));
     }
 
     List<MessageRequest.Result> get(Caller caller, MessageRequest request) {

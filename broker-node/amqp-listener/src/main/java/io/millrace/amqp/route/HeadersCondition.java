@@ -1,5 +1,6 @@
 package io.millrace.amqp.route;
 
+import com.google.common.base.Ascii;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The condition of a binding to a headers exchange. Numbers are compared by value, whatever their types. */
 final class HeadersCondition {
     private static final String KIND = "x-match";
+    private static final int MAX_SHOWN_LENGTH = 100;
 
     private final boolean isAny;
 
@@ -49,6 +51,27 @@ final class HeadersCondition {
     private boolean matches(String name, Search search) {
         Object value = wanted.get(name);
         return search.hasHeader(name) && (value == null || value.equals(search.header(name)));
+    }
+
+    /** Returns why a message does not match. */
+    String mismatch(Search search) {
+        if (isAny) {
+            return "none of its headers matches";
+        }
+        return wanted.keySet().stream()
+                .sorted()
+                .filter(name -> !matches(name, search))
+                .findFirst()
+                .map(name -> "the header '" + name + "' is "
+                        + (search.hasHeader(name)
+                                ? shown(search.header(name)) + ", not " + shown(wanted.get(name))
+                                : "missing"))
+                .orElseThrow();
+    }
+
+    private static String shown(@Nullable Object value) {
+        String text = Ascii.truncate(String.valueOf(value), MAX_SHOWN_LENGTH, "...");
+        return value instanceof String ? "'" + text + "'" : text;
     }
 
     static @Nullable Object comparable(@Nullable Object value) {

@@ -5,10 +5,12 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** All exchanges, by name. Immutable. */
@@ -29,15 +31,26 @@ public record RouteTable(Map<String, ExchangeMatcher> exchanges) {
      * @throws io.millrace.amqp.wire.AmqpException if the search is too expensive
      */
     public Set<String> route(String exchange, RoutedMessage message) {
-        return route(exchange, message, true);
+        return route(exchange, message, true, (name, found) -> {});
     }
 
     /** Returns the queues that a message reaches without passing a delayed message exchange. */
     public Set<String> routeUndelayed(String exchange, RoutedMessage message) {
-        return route(exchange, message, false);
+        return route(exchange, message, false, (name, found) -> {});
     }
 
-    private Set<String> route(String exchange, RoutedMessage message, boolean followsDelays) {
+    /** Returns the exchanges that a message passes, in order, each with the destinations of its matching bindings. */
+    Map<String, Collection<Destination>> trace(String exchange, RoutedMessage message) {
+        Map<String, Collection<Destination>> passed = new LinkedHashMap<>();
+        var unused = route(exchange, message, true, passed::put);
+        return passed;
+    }
+
+    private Set<String> route(
+            String exchange,
+            RoutedMessage message,
+            boolean followsDelays,
+            BiConsumer<String, Collection<Destination>> onPassed) {
         if (exchange.isEmpty()) {
             return new TreeSet<>(message.keys());
         }
@@ -47,12 +60,13 @@ public record RouteTable(Map<String, ExchangeMatcher> exchanges) {
         Deque<String> open = new ArrayDeque<>(List.of(exchange));
         while (!open.isEmpty()) {
             String name = open.remove();
-            ExchangeMatcher next = seen.add(name) ? exchanges.get(name) : null;
-            if (next == null || (next.isDelaying() && !followsDelays)) {
+            ExchangeMatcher next = exchanges.get(name);
+            if (!seen.add(name) || (next != null && next.isDelaying() && !followsDelays)) {
                 continue;
             }
-            Collection<Destination> found = next.route(search);
-            String alternate = next.alternate();
+            Collection<Destination> found = next == null ? List.of() : next.route(search);
+            onPassed.accept(name, found);
+            String alternate = next == null ? null : next.alternate();
             if (found.isEmpty() && alternate != null) {
                 open.add(alternate);
             }

@@ -59,6 +59,28 @@ final class TopicPattern {
         return key.isEmpty() ? List.of() : List.of(key.split("\\.", -1));
     }
 
+    /** Returns why a key does not match a pattern. */
+    static String mismatch(String pattern, String key) {
+        List<String> wanted = words(pattern);
+        List<String> given = words(key);
+        int fixed = wanted.contains("#") ? wanted.indexOf("#") : wanted.size();
+        for (int i = 0; i < Math.min(fixed, given.size()); i++) {
+            if (!wanted.get(i).equals("*") && !wanted.get(i).equals(given.get(i))) {
+                return "word " + (i + 1) + " of the key is '" + given.get(i) + "', not '" + wanted.get(i) + "'"
+                        + (hasWildcard(wanted.get(i)) ? "; a wildcard must be a whole word" : "");
+            }
+        }
+        if (fixed < wanted.size() && fixed <= given.size()) {
+            return "the key does not end with '" + String.join(".", wanted.subList(fixed + 1, wanted.size())) + "'";
+        }
+        return "the key has " + given.size() + (given.size() == 1 ? " word" : " words") + ", but the pattern requires "
+                + (fixed < wanted.size() ? "more" : fixed);
+    }
+
+    static boolean hasWildcard(String text) {
+        return text.contains("*") || text.contains("#");
+    }
+
     /** Adds the destinations of all patterns that match a routing key to {@code found}. */
     void match(String key, Search search, Set<Destination> found) {
         search.spend(key.length());

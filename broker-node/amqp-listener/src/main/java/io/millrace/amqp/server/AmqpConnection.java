@@ -12,6 +12,8 @@ import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.net.ClientSocket;
+import io.millrace.broker.net.ConnectedClient;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
@@ -66,8 +68,8 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private final TimeSlice slice = new TimeSlice();
     private final Inbox inbox;
     private final Outbox outbox;
-    private final UUID id = UUID.randomUUID();
-    private final long connectedMillis;
+    private final UUID id;
+    private final ConnectedClient client;
     private final Map<Integer, ClientChannel> channels = new HashMap<>();
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     private int holds;
@@ -88,10 +90,17 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
      */
     record Windows(SendWindow all, PausableWindow consumers) {}
 
-    AmqpConnection(Services services, Channel socket, Quotas.Shares quotas, Turns turns, LongAdder lateAcks) {
+    AmqpConnection(
+            Services services,
+            Channel socket,
+            ConnectedClient client,
+            Quotas.Shares quotas,
+            Turns turns,
+            LongAdder lateAcks) {
         this.services = services;
         this.socket = socket;
-        this.connectedMillis = services.clock().millis();
+        this.client = client;
+        this.id = client.id();
         this.lateAcks = lateAcks;
         this.logins = new AmqpLogins(services.logins());
         this.keepAlive = new KeepAlive(this, services.nanos());
@@ -103,10 +112,6 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     EventLoop loop() {
         return socket.eventLoop();
-    }
-
-    long connectedMillis() {
-        return connectedMillis;
     }
 
     boolean isOpen() {
@@ -386,6 +391,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         if (Boolean.TRUE.equals(isAmqp)) {
             send(0, Handshake.start(services.product(), logins.mechanisms(certificate())));
         } else if (isGreeted) {
+            ClientSocket.refused(socket, "the client does not use AMQP 0-9-1");
             inbox.discard();
             outbox.reply(AmqpFrameWriter.protocol(), isWritten -> disconnect());
         }
@@ -409,6 +415,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         } else {
             LOG.atLevel(channelErrors++ < LOGGED_ERRORS ? Level.INFO : Level.DEBUG)
                     .log("Closing channel {} of {}: {}", channel, this, why.text());
+            ClientSocket.refused(socket, why.text());
             failed.fail(why, method);
         }
     }
@@ -473,6 +480,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     private void login(ClientMethod.StartOk begun, int method) {
         handshake.begin(begun);
+        ListedSession.introduce(client, handshake.clientProperties());
         CompletableFuture<Caller> check = logins.check(begun, certificate(), address());
         if (check.isDone() && !check.isCompletedExceptionally()) {
             accepted(check.join());
@@ -483,6 +491,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     private void accepted(Caller user) {
         caller = user;
+        client.actsAs(caller);
         if (!user.user().isEmpty()) {
             services.logins().loggedIn(socket, this::checkLogin);
         }
@@ -493,6 +502,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private void enter(String vhost) {
         try {
             caller = services.namespaces().enter(caller, Namespace.ofVhost(vhost));
+            client.actsAs(caller);
         } catch (FaultException e) {
             throw e.fault().code() == ErrorCode.SHARD_UNAVAILABLE
                     ? new AmqpException(ReplyCode.CONNECTION_FORCED, e.fault().message())
@@ -559,6 +569,9 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         }
         isClosing = true;
         LOG.info("Closing the connection of {}: {}", this, why.text());
+        if (why.code() != ReplyCode.CONNECTION_FORCED) {
+            ClientSocket.refused(socket, why.text());
+        }
         var ignored = endChannels();
         if (why.code() == ReplyCode.ACCESS_REFUSED && !handshake.takesRefusals()) {
             // The client would take a reply for a bug. The pause slows down those who try passwords.
@@ -595,6 +608,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     /** Closes the socket at once, without sending what waits for it. Any thread. */
     void evict(String why) {
         LOG.warn("Disconnecting {}: {}", this, why);
+        ClientSocket.refused(socket, why);
         ChannelHandlerContext first = socket.pipeline().firstContext(); // bypasses TLS, which would wait for the client
         var unused = first == null ? socket.close() : first.close();
     }

@@ -1,9 +1,11 @@
 package io.millrace.amqp.server;
 
 import io.millrace.broker.admission.Admission;
-import io.millrace.broker.manage.Clients;
 import io.millrace.broker.net.ClientPort;
+import io.millrace.broker.net.ClientSocket;
+import io.millrace.broker.net.ClientSockets;
 import io.millrace.broker.net.ConnectionLimit;
+import io.millrace.management.ClientConnection;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelOption;
@@ -45,17 +47,20 @@ public final class AmqpServer {
     private final Set<AmqpConnection> unfinished = ConcurrentHashMap.newKeySet();
     private final Quotas quotas;
 
-    public AmqpServer(EventLoopGroup loops, Services services, ConnectionLimit limit) {
+    public AmqpServer(EventLoopGroup loops, Services services, ConnectionLimit limit, ClientSockets sockets) {
         this.quotas = Quotas.of(services.admission());
         ServerBootstrap options = new ServerBootstrap()
                 .group(loops)
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNREAD)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, READS);
         this.port = new ClientPort(options, limit, services.logins()::accepted, channel -> {
+            ClientSocket socket = sockets.add(channel, ClientConnection.AMQP);
             services.tls().accept(channel);
             Turns ofLoop = turns.computeIfAbsent(channel.eventLoop(), Turns::new);
-            AmqpConnection connection = new AmqpConnection(services, channel, quotas.newShares(), ofLoop, lateAcks);
+            AmqpConnection connection =
+                    new AmqpConnection(services, channel, socket.client(), quotas.newShares(), ofLoop, lateAcks);
             channel.pipeline().addLast(connection);
+            socket.attach(new ListedSession(connection));
             unfinished.add(connection);
             var unused = connection.ended().thenRun(() -> unfinished.remove(connection));
         });
@@ -86,11 +91,6 @@ public final class AmqpServer {
         } catch (IOException e) {
             return -1;
         }
-    }
-
-    /** Returns the connections for management tools. */
-    public Clients.Source clients(int broker) {
-        return new ListedConnections(broker, port.connections());
     }
 
     public int connections() {

@@ -281,6 +281,10 @@ final class Publishes {
     private void send(Routed message, Consumer<@Nullable Fault> stored) {
         Route route = message.route();
         if (!route.envelope().isRouted()) {
+            services.unroutable()
+                    .add(
+                            connection.caller().qualify(route.method().exchange()),
+                            route.method().routingKey());
             if (route.isReturned()) {
                 returned(message);
             }

@@ -5,10 +5,10 @@ import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.login.ClientLogins;
+import io.millrace.broker.manage.UnroutableMeter;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.tls.BrokerTls;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
 /**
@@ -22,12 +22,13 @@ public record Services(
         AmqpQueues queues,
         ExchangesByVhost exchanges,
         Publisher publisher,
+        UnroutableMeter unroutable,
         Admission admission,
         BrokerTls tls,
         ClientLogins logins,
         NamespaceAdmin namespaces,
         LongSupplier nanos,
-        InstantSource clock,
+
         String product,
         Duration heartbeat,
         Duration consumerTimeout,

@@ -10,6 +10,7 @@ import io.millrace.amqp.route.Binding.Destination;
 import io.millrace.amqp.route.Delay;
 import io.millrace.amqp.route.ExchangeKind;
 import io.millrace.amqp.route.ExchangeMatcher;
+import io.millrace.amqp.route.RouteExplainer;
 import io.millrace.amqp.route.RouteTable;
 import io.millrace.amqp.route.RoutedMessage;
 import io.millrace.amqp.route.RoutingMemory;
@@ -19,13 +20,13 @@ import io.millrace.amqp.wire.Names;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.exchange.BindingEntry;
-import io.millrace.broker.metadata.exchange.BindingEntry.Kind;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.FaultException;
 import io.millrace.fields.Fields;
+import io.millrace.management.RouteReport;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +35,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,12 +91,16 @@ public final class AmqpExchanges {
 
     // ---- routing
 
-    @SuppressWarnings("ReferenceEquality") // equals would compare all bindings, for each message
     private RouteTable table() {
+        return current().table();
+    }
+
+    @SuppressWarnings("ReferenceEquality") // equals would compare all bindings, for each message
+    private Prepared current() {
         ExchangeSet now = stored();
         Prepared before = prepared;
         if (before.source() == now && !before.exchanges().isEmpty()) {
-            return before.table();
+            return before;
         }
         Map<String, One> exchanges = new HashMap<>();
         Map<String, ExchangeMatcher> byName = new HashMap<>();
@@ -103,19 +110,13 @@ public final class AmqpExchanges {
             exchanges.put(entry.name(), one);
             byName.put(entry.name(), one.exchange());
         }
-        RouteTable table = new RouteTable(byName);
-        prepared = new Prepared(now, exchanges, table);
-        return table;
+        Prepared next = new Prepared(now, exchanges, new RouteTable(byName));
+        prepared = next;
+        return next;
     }
 
     private static ExchangeMatcher prepare(ExchangeEntry entry) {
-        List<Binding> bindings = entry.bindings().stream()
-                .map(one -> new Binding(
-                        new Destination(
-                                one.target().kind() == Kind.QUEUE, one.target().name()),
-                        one.key(),
-                        Fields.ofSorted(one.arguments().toByteArray())))
-                .toList();
+        List<Binding> bindings = entry.bindings().stream().map(Binding::of).toList();
         return new ExchangeMatcher(ExchangeKind.of(entry), entry.internal(), alternate(entry), bindings);
     }
 
@@ -126,6 +127,11 @@ public final class AmqpExchanges {
     /** Returns a client's name for an exchange without line breaks, unless an earlier release has stored it with them. */
     public String resolve(String name) {
         return stored().get(name) != null ? name : Names.withoutLineBreaks(name);
+    }
+
+    /** Returns an exchange other than the default one; null: there is none. */
+    public @Nullable ExchangeEntry find(String name) {
+        return stored().get(name);
     }
 
     /** Returns whether an exchange exists. The default exchange does. */
@@ -168,6 +174,13 @@ public final class AmqpExchanges {
                 .toList();
     }
 
+    /** Returns how a message would be routed. */
+    public RouteReport explain(String exchange, RoutedMessage message, Predicate<Destination> isVisible) {
+        Prepared now = current();
+        return new RouteExplainer(now.table(), now.source(), message, isVisible)
+                .explain(exchange, queue -> queues.find(namespace.qualify(queue)) != null);
+    }
+
     // ---- changes
 
     /**
@@ -184,31 +197,13 @@ public final class AmqpExchanges {
             }
             return CompletableFuture.completedFuture(true);
         }
-        ExchangeKind kind = ExchangeKind.of(wanted.type(), wanted.arguments());
-        checkNotDefault(name);
-        ExchangeEntry entry = new ExchangeEntry(
-                name,
-                wanted.type(),
-                wanted.durable(),
-                wanted.autoDelete(),
-                wanted.internal(),
-                ByteString.copyFrom(Fields.sorted(wanted.arguments())));
+        ExchangeEntry entry = checkDeclare(wanted, known);
         if (known != null) {
-            checkEquivalent(known, entry);
             return CompletableFuture.completedFuture(true);
-        }
-        if (name.startsWith(RESERVED)) {
-            throw new AmqpException(
-                    ReplyCode.ACCESS_REFUSED, "exchange name '" + name + "' contains reserved prefix 'amq.*'");
-        }
-        if (!(wanted.arguments().getOrDefault(ALTERNATE, "") instanceof String)) {
-            throw AmqpException.preconditionFailed("invalid type for arg '" + ALTERNATE + "' in " + named(name));
         }
         beforeCreation.run();
         return change(name, () -> {
-            if (kind.needsThirdFormats()) {
-                Formats.require(Formats.THIRD, core.partitions().image(), "The exchange type " + wanted.type());
-            }
+            checkFormats(entry);
             RoutingMemory.check(allStored(), RoutingMemory.of(entry));
             try {
                 core.metadata().namespaces().put(namespace, entry);
@@ -220,6 +215,40 @@ public final class AmqpExchanges {
                 checkEquivalent(faster, entry);
             }
         });
+    }
+
+    /**
+     * Checks a declaration, and returns the exchange that it describes.
+     *
+     * @param known the exchange with that name; null: there is none
+     */
+    public ExchangeEntry checkDeclare(ClientMethod.ExchangeDeclare wanted, @Nullable ExchangeEntry known) {
+        String name = wanted.exchange();
+        var unused = ExchangeKind.of(wanted.type(), wanted.arguments());
+        checkNotDefault(name);
+        ExchangeEntry entry = new ExchangeEntry(
+                name,
+                wanted.type(),
+                wanted.durable(),
+                wanted.autoDelete(),
+                wanted.internal(),
+                ByteString.copyFrom(Fields.sorted(wanted.arguments())));
+        if (known != null) {
+            checkEquivalent(known, entry);
+        } else if (name.startsWith(RESERVED)) {
+            throw new AmqpException(
+                    ReplyCode.ACCESS_REFUSED, "exchange name '" + name + "' contains reserved prefix 'amq.*'");
+        } else if (!(wanted.arguments().getOrDefault(ALTERNATE, "") instanceof String)) {
+            throw AmqpException.preconditionFailed("invalid type for arg '" + ALTERNATE + "' in " + named(name));
+        }
+        return entry;
+    }
+
+    /** Fails if the type of a new exchange requires a finalized upgrade. */
+    public void checkFormats(ExchangeEntry entry) {
+        if (ExchangeKind.of(entry).needsThirdFormats()) {
+            Formats.require(Formats.THIRD, core.partitions().image(), "The exchange type " + entry.type());
+        }
     }
 
     private void checkEquivalent(ExchangeEntry known, ExchangeEntry wanted) {
@@ -259,6 +288,11 @@ public final class AmqpExchanges {
      * @throws AmqpException NOT_FOUND, ACCESS_REFUSED, PRECONDITION_FAILED
      */
     public void checkBind(ClientMethod.Bind method) {
+        checkBind(method, this::find);
+    }
+
+    /** Does the same against other exchanges than the stored ones. */
+    public void checkBind(ClientMethod.Bind method, Function<String, @Nullable ExchangeEntry> exchanges) {
         checkNotDefault(method.source());
         if (!method.isQueue()) {
             checkNotDefault(method.destination());
@@ -266,11 +300,11 @@ public final class AmqpExchanges {
         if (!method.isAdded()) {
             return;
         }
-        ExchangeEntry source = stored().get(method.source());
+        ExchangeEntry source = exchanges.apply(method.source());
         if (source == null) {
             throw missing(method.source());
         }
-        if (!method.isQueue() && !exists(method.destination())) {
+        if (!method.isQueue() && exchanges.apply(method.destination()) == null) {
             throw missing(method.destination());
         }
         ExchangeKind.of(source).checkBinding(method.routingKey(), method.arguments());

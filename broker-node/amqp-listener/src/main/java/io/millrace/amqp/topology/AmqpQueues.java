@@ -141,7 +141,8 @@ public final class AmqpQueues {
         return figures;
     }
 
-    private CompletableFuture<Boolean> create(QualifiedName name, Declaration wanted, UUID connection) {
+    /** Checks that a queue can be created, and returns the declaration that it would have. */
+    public Declaration checkNew(QualifiedName name, Declaration wanted) {
         if (name.name().startsWith("amq.") && !name.name().startsWith("amq.gen-")) {
             throw new AmqpException(
                     ReplyCode.ACCESS_REFUSED, "queue name '" + name.name() + "' contains reserved prefix 'amq.*'");
@@ -150,7 +151,11 @@ public final class AmqpQueues {
         if (invalid != null) {
             throw Replies.of(invalid, name);
         }
-        Declaration declaration = wanted.forNewQueue(core.partitions().image().formats());
+        return wanted.forNewQueue(core.partitions().image().formats());
+    }
+
+    private CompletableFuture<Boolean> create(QualifiedName name, Declaration wanted, UUID connection) {
+        Declaration declaration = checkNew(name, wanted);
         Map<String, String> stored = new HashMap<>(declaration.stored());
         if (declaration.exclusive()) {
             stored.putAll(exclusive.claim(connection));

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * broker has another address. Thread safe.
  */
 public final class ChannelPool implements AutoCloseable {
+    /** Distinguishes the connections of brokers from those of clients. */
+    public static final String USER_AGENT = "millrace-broker";
+
     /** Without this timeout, a connection attempt that is lost in a network partition would delay the next one until the partition ends. */
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
@@ -117,6 +120,7 @@ public final class ChannelPool implements AutoCloseable {
     /** Opens a connection outside the pool. The caller has to shut it down. */
     public ManagedChannel open(int broker, Address address) {
         return options.apply(tls.secure(NettyChannelBuilder.forAddress(address.host(), address.port()), broker))
+                .userAgent(USER_AGENT)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 // Detects an unresponsive broker. If there is a replication stream to it, disconnect() is called
                 // sooner.

@@ -2,12 +2,14 @@ package io.millrace.broker.frontend;
 
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.net.ClientSockets;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.ops.Readiness;
 import io.millrace.broker.tls.BrokerTls;
+import io.millrace.time.Time;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
@@ -23,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param calls runs calls that block
  * @param reads runs reads of records
  * @param timers only passes tasks to the other executors
+ * @param time for timestamps
+ * @param nanos for timeouts, and for everything that depends on the timers of clients
  */
 public record FrontEndContext(
         ClusterHealth health,
@@ -31,9 +35,11 @@ public record FrontEndContext(
         Metrics metrics,
         BrokerTls tls,
         PendingLogins pendingLogins,
+        ClientSockets sockets,
         Readiness readiness,
         Function<String, ConnectionLimit> connectionLimits,
         Executor calls,
         Executor reads,
         ScheduledExecutorService timers,
+        Time time,
         LongSupplier nanos) {}

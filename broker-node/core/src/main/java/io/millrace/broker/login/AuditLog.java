@@ -40,6 +40,7 @@ public final class AuditLog implements Audit {
     private final int broker;
     private final InstantSource clock;
     private final Consumer<String> lines;
+    private final AccessRefusals refusals;
     private final JsonFactory json = new JsonFactory();
 
     /** The refusals of the last ten seconds, the oldest first. */
@@ -89,14 +90,18 @@ public final class AuditLog implements Audit {
     }
 
     /** @param lines writes a line; any thread calls it */
-    public AuditLog(int broker, InstantSource clock, Consumer<String> lines) {
+    public AuditLog(int broker, InstantSource clock, Consumer<String> lines, AccessRefusals refusals) {
         this.broker = broker;
         this.clock = clock;
         this.lines = lines;
+        this.refusals = refusals;
     }
 
     @Override
     public void report(Caller caller, Operation operation, Resource resource, Result result) {
+        if (result.outcome() == Outcome.REFUSED) {
+            refusals.permission(caller, operation, resource);
+        }
         write(new Event(
                 caller.user(),
                 caller.address(),
@@ -109,6 +114,9 @@ public final class AuditLog implements Audit {
     }
 
     void login(String user, String address, boolean isRight) {
+        if (!isRight) {
+            refusals.login(user, address);
+        }
         write(Event.login(user, address, "user/" + user, isRight ? "allowed" : "refused", ""));
     }
 

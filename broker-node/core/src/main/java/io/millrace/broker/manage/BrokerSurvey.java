@@ -31,17 +31,25 @@ public record BrokerSurvey(
         return nanos.getAsLong() + TIMEOUT.toNanos();
     }
 
-    /** Blocks until the question to each broker, including this one, has ended. */
-    <T> Answers<T> run(Function<Integer, List<T>> question) {
-        List<Integer> brokers = image.get().brokers().values().stream()
+    List<Integer> members() {
+        return image.get().brokers().values().stream()
                 .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
                 .map(BrokerEntry::id)
                 .sorted()
                 .toList();
+    }
+
+    void checkReachable(int broker) {
+        if (!isReachable.test(broker)) {
+            throw Faults.unavailable("broker/" + broker, "The broker is unreachable.");
+        }
+    }
+
+    /** Blocks until the question to each broker, including this one, has ended. */
+    <T> Answers<T> run(Function<Integer, List<T>> question) {
+        List<Integer> brokers = members();
         List<ItemResult<List<T>>> results = Parallel.each(brokers, broker -> {
-            if (!isReachable.test(broker)) {
-                throw Faults.unavailable("broker/" + broker, "The broker is unreachable.");
-            }
+            checkReachable(broker);
             return question.apply(broker);
         });
         List<T> values = new ArrayList<>();

@@ -5,6 +5,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.net.ClientSockets;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.CloseConnectionRequest;
@@ -12,16 +13,17 @@ import io.millrace.internal.v1.CloseConnectionResponse;
 import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.ConnectionsResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.RefusalsRequest;
 import io.millrace.management.ClientConnection;
+import io.millrace.management.ClientRefusal;
 import io.millrace.management.ConnectionListing;
 import io.millrace.management.wire.ConnectionWire;
 import io.millrace.v1.ConnectionInfo;
+import io.millrace.v1.ListRefusalsResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Lists and closes the client connections of all brokers. Users see and close their own connections. Seeing those of
@@ -32,31 +34,19 @@ public final class Clients {
     private static final int MAX_REASON_LENGTH = 200;
 
     private final BrokerSurvey brokers;
-    private final List<Source> sources = new CopyOnWriteArrayList<>();
+    private final ClientSockets sockets;
 
-    /** The connections of one of this broker's listeners. No method blocks. */
-    public interface Source {
-        CompletableFuture<List<ClientConnection>> connections();
-
-        /** Starts to close a connection. Ignores an unknown id. */
-        void disconnect(String id, String reason);
-    }
-
-    public Clients(BrokerSurvey brokers) {
+    Clients(BrokerSurvey brokers, ClientSockets sockets) {
         this.brokers = brokers;
+        this.sockets = sockets;
+        brokers.leaders()
+                .handlers()
+                .register(PeerServiceGrpc.getRefusalsMethod(), (request, deadline) -> localRefusals(request));
         brokers.leaders().handlers().register(PeerServiceGrpc.getConnectionsMethod(), this::localPage);
         brokers.leaders().handlers().register(PeerServiceGrpc.getCloseConnectionMethod(), (request, deadline) -> {
-            sources.forEach(source -> source.disconnect(request.getId(), request.getReason()));
+            sockets.disconnect(request.getId(), request.getReason());
             return CloseConnectionResponse.getDefaultInstance();
         });
-    }
-
-    public BrokerSurvey brokers() {
-        return brokers;
-    }
-
-    public void add(Source source) {
-        sources.add(source);
     }
 
     /** Returns the connections that the caller may see, in all namespaces, by broker and id. */
@@ -96,9 +86,13 @@ public final class Clients {
                                 + " did not respond. Try again.");
     }
 
-    /** Starts to close a connection, and sends its client the reason. Fails as {@link #find} does. */
+    /** Starts to close a connection, and sends an AMQP client the reason. Fails as {@link #find} does. */
     public void close(Caller caller, String idOrName, String reason) {
-        ClientConnection connection = find(caller, idOrName);
+        close(caller, find(caller, idOrName), reason);
+    }
+
+    /** Starts to close a connection that {@link #list} has returned. */
+    public void close(Caller caller, ClientConnection connection, String reason) {
         String line = Ascii.truncate(reason, MAX_REASON_LENGTH, "...").replaceAll("\\p{Cntrl}", " ");
         CloseConnectionRequest request = CloseConnectionRequest.newBuilder()
                 .setId(connection.id())
@@ -115,6 +109,31 @@ public final class Clients {
                                 PeerServiceGrpc.getCloseConnectionMethod(),
                                 request,
                                 brokers.deadlineNanos()));
+    }
+
+    /** Returns the recent refusals that the caller may see. */
+    public ClientRefusal.Listing refusals(Caller caller) {
+        RefusalsRequest request = caller.may(Operation.MONITOR, Resource.CLUSTER)
+                ? RefusalsRequest.getDefaultInstance()
+                : RefusalsRequest.newBuilder().setUser(caller.user()).build();
+        BrokerSurvey.Answers<ClientRefusal> all = brokers.run(broker -> {
+            var response = brokers.leaders()
+                    .callBroker(broker, PeerServiceGrpc.getRefusalsMethod(), request, brokers.deadlineNanos());
+            return ConnectionWire.decode(response).refusals();
+        });
+        return new ClientRefusal.Listing(
+                all.values().stream()
+                        .sorted(Comparator.comparingLong(ClientRefusal::lastMillis)
+                                .reversed())
+                        .toList(),
+                all.missing());
+    }
+
+    private ListRefusalsResponse localRefusals(RefusalsRequest request) {
+        List<ClientRefusal> shown = request.hasUser()
+                ? sockets.refusals().shownTo(request.getUser())
+                : sockets.refusals().all();
+        return ConnectionWire.encode(new ClientRefusal.Listing(shown, List.of()));
     }
 
     private static boolean isOwn(Caller caller, ClientConnection connection) {
@@ -136,12 +155,11 @@ public final class Clients {
     }
 
     private ConnectionsResponse localPage(ConnectionsRequest request, long deadlineNanos) {
-        Iterator<ClientConnection> remaining = sources.stream()
-                .flatMap(source ->
-                        Waiting.await(source.connections(), "connection", deadlineNanos, brokers.nanos()).stream())
-                .filter(connection -> connection.id().compareTo(request.getAfterId()) > 0)
-                .sorted(Comparator.comparing(ClientConnection::id))
-                .iterator();
+        Iterator<ClientConnection> remaining =
+                Waiting.await(sockets.describe(), "connection", deadlineNanos, brokers.nanos()).stream()
+                        .filter(connection -> connection.id().compareTo(request.getAfterId()) > 0)
+                        .sorted(Comparator.comparing(ClientConnection::id))
+                        .iterator();
         ConnectionsResponse.Builder page = ConnectionsResponse.newBuilder();
         long bytes = 0;
         while (bytes < PAGE_BYTES && remaining.hasNext()) {

@@ -41,10 +41,11 @@ final class DefinitionImport {
     /** The number of items that are created concurrently, so that they share log entries. */
     private static final int CONCURRENT_ITEMS = 8;
 
-    private final Messaging messaging;
+    private final Declarations messaging;
     private final NamespaceAdmin namespaces;
     private final Caller caller;
     private final DefinitionsScope scope;
+    private final boolean isPreview;
     private final List<ImportReport.Skipped> skipped = new ArrayList<>();
     private final Set<Policy> applied = ConcurrentHashMap.newKeySet();
 
@@ -54,12 +55,19 @@ final class DefinitionImport {
     /** The queues and exchanges of unsupported types. Their bindings are skipped with them. */
     private final Set<Key> unsupported = new HashSet<>();
 
+    /** The namespaces that a preview would have created. */
+    private final Set<Namespace> planned = ConcurrentHashMap.newKeySet();
+
+    private int created;
+
     private record Key(String kind, Namespace namespace, String name) {}
 
     private record Item<T>(Key key, T value) {}
 
-    DefinitionImport(Messaging messaging, NamespaceAdmin namespaces, Caller caller, DefinitionsScope scope) {
-        this.messaging = messaging;
+    DefinitionImport(
+            Messaging messaging, NamespaceAdmin namespaces, Caller caller, DefinitionsScope scope, boolean isPreview) {
+        this.messaging = isPreview ? messaging.preview() : messaging;
+        this.isPreview = isPreview;
         this.namespaces = namespaces;
         this.caller = caller;
         this.scope = scope;
@@ -96,11 +104,20 @@ final class DefinitionImport {
         queues.forEach(item -> reportIgnored(item.key()));
         Iterables.concat(policies, operatorPolicies).forEach(this::reportUnapplied);
 
+        ImportReport report =
+                new ImportReport(vhostCount, exchangeCount, queueCount, bindingCount, created, List.copyOf(skipped));
+        if (!isPreview) {
+            log(report);
+        }
+        return report;
+    }
+
+    private void log(ImportReport report) {
         LOG.info(
                 "Imported {} exchanges, {} queues and {} bindings; skipped {} items",
-                exchangeCount,
-                queueCount,
-                bindingCount,
+                report.exchanges(),
+                report.queues(),
+                report.bindings(),
                 skipped.size());
         // rabbitmqadmin does not show the report.
         skipped.stream()
@@ -109,7 +126,6 @@ final class DefinitionImport {
                         "The import skipped {}",
                         JsonValues.print(
                                 Ascii.truncate(item.kind() + " " + item.name() + ": " + item.reason(), 500, "..."))));
-        return new ImportReport(vhostCount, exchangeCount, queueCount, bindingCount, List.copyOf(skipped));
     }
 
     private <T> List<Item<T>> items(JsonFields file, String section, String kind, Function<JsonFields, T> parser) {
@@ -215,6 +231,8 @@ final class DefinitionImport {
                 Fault fault = results.get(i).fault();
                 if (fault != null) {
                     skip(some.get(i).key(), fault);
+                } else if (results.get(i).get()) {
+                    created++;
                 }
             }
         }
@@ -242,14 +260,18 @@ final class DefinitionImport {
     }
 
     private Caller inside(Item<?> item) {
-        return namespaces.enter(caller, item.key().namespace());
+        Namespace namespace = item.key().namespace();
+        return planned.contains(namespace) ? caller.in(namespace) : namespaces.enter(caller, namespace);
     }
 
     private boolean createNamespace(JsonFields vhost) {
         if (scope == DefinitionsScope.NAMESPACE) {
             throw notImported("The import is limited to one namespace.");
         }
-        return namespaces.createIfMissing(caller, Namespace.ofVhost(vhost.text("name")));
+        Namespace namespace = Namespace.ofVhost(vhost.text("name"));
+        return isPreview
+                ? namespaces.wouldCreate(caller, namespace) && planned.add(namespace)
+                : namespaces.createIfMissing(caller, namespace);
     }
 
     private boolean createExchange(Item<ExchangeDefinition> item) {

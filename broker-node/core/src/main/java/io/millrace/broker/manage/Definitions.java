@@ -100,7 +100,13 @@ public record Definitions(Messaging messaging, NamespaceAdmin namespaces) {
      *     any change; a retryable fault if the cluster is unavailable, possibly after some changes
      */
     public ImportReport apply(Caller caller, DefinitionsScope scope, byte[] json) {
-        return new DefinitionImport(messaging, namespaces, caller, scope)
+        return new DefinitionImport(messaging, namespaces, caller, scope, false)
+                .run(new JsonFields(JsonValues.parseObject(json)));
+    }
+
+    /** Returns what {@link #apply} would report unless it reaches a limit or a quota. Changes nothing. */
+    public ImportReport preview(Caller caller, DefinitionsScope scope, byte[] json) {
+        return new DefinitionImport(messaging, namespaces, caller, scope, true)
                 .run(new JsonFields(JsonValues.parseObject(json)));
     }
 }

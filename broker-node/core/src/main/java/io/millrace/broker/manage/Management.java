@@ -2,6 +2,7 @@ package io.millrace.broker.manage;
 
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
+import io.millrace.broker.net.ClientSockets;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import java.util.concurrent.Executor;
@@ -12,13 +13,17 @@ import org.jspecify.annotations.Nullable;
  * safe.
  */
 public final class Management {
+    private final BrokerSurvey survey;
+    private final BrokerDirectory brokers;
     private final Clients clients;
     private final NamespaceAdmin namespaces;
     private final Executor executor;
     private volatile @Nullable Messaging messaging;
 
-    public Management(Clients clients, NamespaceAdmin namespaces, Executor executor) {
-        this.clients = clients;
+    public Management(BrokerSurvey survey, ClientSockets sockets, NamespaceAdmin namespaces, Executor executor) {
+        this.survey = survey;
+        this.brokers = new BrokerDirectory(survey);
+        this.clients = new Clients(survey, sockets);
         this.namespaces = namespaces;
         this.executor = executor;
     }
@@ -26,6 +31,14 @@ public final class Management {
     /** Returns the threads for the operations. They wait for tasks of the pool for calls, so they must not run on it. */
     public Executor executor() {
         return executor;
+    }
+
+    public BrokerSurvey survey() {
+        return survey;
+    }
+
+    public BrokerDirectory brokers() {
+        return brokers;
     }
 
     public Clients clients() {

@@ -7,6 +7,8 @@ import io.millrace.management.ExchangeMessage;
 import io.millrace.management.MessageRequest;
 import io.millrace.management.QueueDefinition;
 import io.millrace.management.QueueStatistics;
+import io.millrace.management.RouteReport;
+import io.millrace.management.UnroutableCount;
 import java.util.List;
 import java.util.Map;
 
@@ -17,22 +19,16 @@ import java.util.Map;
  * <p>Faults: NOT_AUTHORIZED, UNKNOWN_EXCHANGE, UNKNOWN_QUEUE, INVALID_REQUEST for an invalid value or a conflict with
  * what exists, INVALID_CONFIG for a type or a feature that Millrace does not have.
  */
-public interface Messaging {
+public interface Messaging extends Declarations {
     /** Includes the built-in exchanges, and the default exchange, whose name is empty. */
     List<ExchangeDefinition> exchanges(Caller caller);
 
     ExchangeDefinition exchange(Caller caller, String name);
 
-    /** Returns false if an equivalent exchange existed. */
-    boolean declareExchange(Caller caller, ExchangeDefinition exchange);
-
     void deleteExchange(Caller caller, String name, boolean ifUnused);
 
     /** Omits the implicit bindings of the default exchange. */
     List<BindingDefinition> bindings(Caller caller);
-
-    /** Returns false if the binding existed. */
-    boolean bind(Caller caller, BindingDefinition binding);
 
     /** Returns false if there was no such binding. */
     boolean unbind(Caller caller, BindingDefinition binding);
@@ -45,12 +41,6 @@ public interface Messaging {
     /** Returns the statistics of queues, by name. Omits those that do not exist or whose leader does not respond. */
     Map<String, QueueStatistics> statistics(Caller caller, List<String> queues);
 
-    /** Returns false if an equivalent queue existed. */
-    boolean declareQueue(Caller caller, QueueDefinition queue);
-
-    /** Returns the sorted names of those arguments of a valid queue that are neither applied nor stored. */
-    List<String> ignoredArguments(QueueDefinition queue);
-
     /** Returns the number of messages that were ready. */
     long deleteQueue(Caller caller, String name, boolean ifUnused, boolean ifEmpty);
 
@@ -62,4 +52,12 @@ public interface Messaging {
 
     /** Takes messages from the head of a queue, and settles them. Does not wait for new ones. */
     List<MessageRequest.Result> get(Caller caller, MessageRequest request);
+
+    /** Returns how a message would be routed, and stores nothing. */
+    RouteReport testRoute(Caller caller, ExchangeMessage message);
+
+    UnroutableCount.Listing unroutable(Caller caller);
+
+    /** Returns declarations that are checked, each as if the earlier ones had been made, but not stored. */
+    Declarations preview();
 }

@@ -22,6 +22,7 @@ public final class ConnectionLimit {
     private final String port;
     private final int maximum;
     private final int maxPerAddress;
+    private final Refusals refusals;
     private final LongSupplier nanos;
 
     /** Its lock guards the other fields. */
@@ -38,11 +39,18 @@ public final class ConnectionLimit {
      * @param port for the log, such as "gRPC"
      * @param maxPerAddress 0: no separate limit
      */
-    public ConnectionLimit(String port, int maximum, int maxPerAddress, ConnectionBudget budget, LongSupplier nanos) {
+    public ConnectionLimit(
+            String port,
+            int maximum,
+            int maxPerAddress,
+            ConnectionBudget budget,
+            Refusals refusals,
+            LongSupplier nanos) {
         this.port = port;
         this.maximum = maximum;
         this.maxPerAddress = maxPerAddress;
         this.budget = budget;
+        this.refusals = refusals;
         this.nanos = nanos;
         this.warnedNanos = nanos.getAsLong() - WARN_NANOS;
         budget.add(this);
@@ -55,6 +63,10 @@ public final class ConnectionLimit {
             if (exceeded != null) {
                 refused++;
                 warn(address, exceeded);
+                refusals.add(
+                        new Refusals.Client(port, address.getHostAddress(), "", ""),
+                        "too many connections: " + exceeded + " was reached",
+                        false);
                 return false;
             }
             byAddress.merge(address, 1, Integer::sum);

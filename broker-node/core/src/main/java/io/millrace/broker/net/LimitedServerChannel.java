@@ -13,11 +13,6 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
     private final ConnectionLimit limit;
     private final Consumer<Channel> onRegistered;
 
-    /** @param pending receives each accepted connection */
-    public LimitedServerChannel(ConnectionLimit limit, PendingLogins pending) {
-        this(limit, pending::add);
-    }
-
     /** @param onRegistered receives each accepted connection on its event loop */
     public LimitedServerChannel(ConnectionLimit limit, Consumer<Channel> onRegistered) {
         this.limit = limit;

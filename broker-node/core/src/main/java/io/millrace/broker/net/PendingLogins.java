@@ -24,13 +24,10 @@ public final class PendingLogins {
 
     /** The oldest first. */
     @GuardedBy("this")
-    private final Map<Ends, Waiting> waiting = new LinkedHashMap<>();
+    private final Map<ConnectionEnds, Waiting> waiting = new LinkedHashMap<>();
 
     @GuardedBy("this")
     private long closed;
-
-    /** Both ends of a connection, by which every front-end knows it. */
-    private record Ends(SocketAddress local, SocketAddress remote) {}
 
     private record Waiting(Channel connection, Future<?> timeout) {}
 
@@ -48,7 +45,7 @@ public final class PendingLogins {
         if (!isRequired.getAsBoolean()) {
             return;
         }
-        Ends ends = new Ends(connection.localAddress(), connection.remoteAddress());
+        ConnectionEnds ends = ConnectionEnds.of(connection);
         Waiting added = new Waiting(
                 connection,
                 connection.eventLoop().schedule(() -> close(remove(ends)), TIME.toMillis(), TimeUnit.MILLISECONDS));
@@ -63,7 +60,7 @@ public final class PendingLogins {
         connection.closeFuture().addListener(done -> remove(ends));
     }
 
-    private synchronized @Nullable Waiting remove(Ends ends) {
+    private synchronized @Nullable Waiting remove(ConnectionEnds ends) {
         Waiting removed = waiting.remove(ends);
         if (removed != null) {
             removed.timeout().cancel(false);
@@ -76,18 +73,19 @@ public final class PendingLogins {
             synchronized (this) {
                 closed++;
             }
+            ClientSocket.refused(overdue.connection(), "the client did not log in in time");
             ConnectionLimit.closeAtOnce(overdue.connection());
         }
     }
 
     /** Removes a connection whose client has logged in. */
     public void loggedIn(SocketAddress local, SocketAddress remote) {
-        var unused = remove(new Ends(local, remote));
+        var unused = remove(new ConnectionEnds(local, remote));
     }
 
     /** Returns whether the client of a connection still has to log in. */
     public synchronized boolean contains(Channel connection) {
-        return waiting.containsKey(new Ends(connection.localAddress(), connection.remoteAddress()));
+        return waiting.containsKey(ConnectionEnds.of(connection));
     }
 
     public synchronized int count() {

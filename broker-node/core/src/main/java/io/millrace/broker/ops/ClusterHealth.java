@@ -21,14 +21,13 @@ public interface ClusterHealth {
      * @param reachable brokers that this one received something from recently
      * @param brokers those that answered, by id
      * @param moves shards whose replicas are not yet on the brokers that the metadata assigns
-     * @param problems a sentence each
      */
     record View(
             boolean isComplete,
             Set<Integer> reachable,
             Map<Integer, BrokerStatus> brokers,
             List<Move> moves,
-            List<String> problems) {
+            List<HealthProblem> problems) {
         public View {
             reachable = Set.copyOf(reachable);
             brokers = Map.copyOf(brokers);

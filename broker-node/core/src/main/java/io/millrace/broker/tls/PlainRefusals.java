@@ -1,5 +1,6 @@
 package io.millrace.broker.tls;
 
+import io.millrace.broker.net.ClientSocket;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -95,6 +96,7 @@ final class PlainRefusals {
     }
 
     private void log(Channel channel) {
+        ClientSocket.refused(channel, REASON);
         long now = clock.millis();
         long before = logged.get();
         if (Math.abs(now - before) >= PAUSE_MILLIS && logged.compareAndSet(before, now)) {

@@ -2,11 +2,14 @@ package io.millrace.broker.login;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.net.Refusals;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,7 +20,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class AuditLogTest {
     private final AtomicLong millis = new AtomicLong();
     private final List<String> lines = new ArrayList<>();
-    private final AuditLog audit = new AuditLog(1, () -> Instant.ofEpochMilli(millis.get()), lines::add);
+    private final AuditLog audit = new AuditLog(
+            1,
+            () -> Instant.ofEpochMilli(millis.get()),
+            lines::add,
+            new AccessRefusals(new Refusals(1, InstantSource.system()), () -> AccessImage.EMPTY));
 
     @Test
     void equalRefusalsGiveOneLineInTenSecondsWithTheirNumber() {

@@ -13,6 +13,7 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -26,7 +27,13 @@ class ClientPortTest {
     private final AtomicInteger accepted = new AtomicInteger();
     private final ClientPort port = new ClientPort(
             new ServerBootstrap().group(loops),
-            new ConnectionLimit("test", 1, 0, ConnectionBudget.ofProcess(), System::nanoTime),
+            new ConnectionLimit(
+                    "test",
+                    1,
+                    0,
+                    ConnectionBudget.ofProcess(),
+                    new Refusals(1, InstantSource.system()),
+                    System::nanoTime),
             connection -> accepted.incrementAndGet(),
             connection -> connection.eventLoop().execute(() -> {
                 var unused = connection.writeAndFlush(Unpooled.buffer().writeByte(GREETING));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetAddress;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,8 +14,10 @@ final class ConnectionBudgetTest {
     private final List<Channel> accepted = new ArrayList<>();
     private long ownFiles = 128;
     private final ConnectionBudget budget = new ConnectionBudget(1_024, this::openFiles);
-    private final ConnectionLimit kafka = new ConnectionLimit("Kafka", 10_000, 0, budget, () -> 0);
-    private final ConnectionLimit http = new ConnectionLimit("HTTP", 10_000, 0, budget, () -> 0);
+    private final ConnectionLimit kafka =
+            new ConnectionLimit("Kafka", 10_000, 0, budget, new Refusals(1, InstantSource.system()), () -> 0);
+    private final ConnectionLimit http =
+            new ConnectionLimit("HTTP", 10_000, 0, budget, new Refusals(1, InstantSource.system()), () -> 0);
 
     private long openFiles() {
         return ownFiles + accepted.stream().filter(Channel::isOpen).count();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.millrace.broker.net.ConnectionBudget;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
+import io.millrace.broker.net.Refusals;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -21,6 +22,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -51,7 +53,13 @@ final class OpsServerTest {
     }
 
     private static OpsServer start(InetSocketAddress address, Supplier<String> metrics, Readiness readiness) {
-        ConnectionLimit limit = new ConnectionLimit("HTTP", 1_000, 0, ConnectionBudget.ofProcess(), System::nanoTime);
+        ConnectionLimit limit = new ConnectionLimit(
+                "HTTP",
+                1_000,
+                0,
+                ConnectionBudget.ofProcess(),
+                new Refusals(1, InstantSource.system()),
+                System::nanoTime);
         return OpsServer.start(
                 address, limit, NO_LOGINS, metrics, readiness, new MetricsVisitors(List.of()), BrokerTls.NONE);
     }
@@ -110,7 +118,13 @@ final class OpsServerTest {
     void metricsAreNotReadUnderTheNameOfAWebPage() throws Exception {
         try (OpsServer server = OpsServer.start(
                 ANY,
-                new ConnectionLimit("HTTP", 10, 0, ConnectionBudget.ofProcess(), System::nanoTime),
+                new ConnectionLimit(
+                        "HTTP",
+                        10,
+                        0,
+                        ConnectionBudget.ofProcess(),
+                        new Refusals(1, InstantSource.system()),
+                        System::nanoTime),
                 NO_LOGINS,
                 () -> "a 1\n",
                 new Readiness(state::get),
@@ -132,7 +146,8 @@ final class OpsServerTest {
 
     @Test
     void connectionsHaveALimit() throws Exception {
-        ConnectionLimit limit = new ConnectionLimit("HTTP", 2, 0, ConnectionBudget.ofProcess(), System::nanoTime);
+        ConnectionLimit limit = new ConnectionLimit(
+                "HTTP", 2, 0, ConnectionBudget.ofProcess(), new Refusals(1, InstantSource.system()), System::nanoTime);
         String probe = "GET /livez HTTP/1.1\r\nHost: here\r\n\r\n";
         try (OpsServer server = OpsServer.start(
                 ANY,

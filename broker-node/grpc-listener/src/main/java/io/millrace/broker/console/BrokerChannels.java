@@ -2,6 +2,7 @@ package io.millrace.broker.console;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.millrace.broker.forward.ChannelPool;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.tls.PeerTls;
@@ -60,6 +61,7 @@ public final class BrokerChannels implements AutoCloseable {
         return channels.computeIfAbsent(
                 new Way(address, isStream),
                 any -> tls.secure(NettyChannelBuilder.forAddress(address.getHostString(), address.getPort()), broker)
+                        .userAgent(ChannelPool.USER_AGENT)
                         .maxInboundMessageSize(MAX_BYTES)
                         .flowControlWindow(WINDOW_BYTES)
                         .disableRetry() // it would keep a copy of each request

@@ -21,6 +21,7 @@ import io.millrace.broker.rpc.admin.AdminService;
 import io.millrace.broker.rpc.admin.BalanceService;
 import io.millrace.broker.rpc.admin.NamespaceService;
 import io.millrace.broker.rpc.call.CallReset;
+import io.millrace.broker.rpc.call.CallSockets;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
@@ -31,6 +32,7 @@ import io.millrace.broker.rpc.call.RequestId;
 import io.millrace.broker.rpc.fetch.FetchService;
 import io.millrace.broker.rpc.group.GroupService;
 import io.millrace.broker.rpc.group.PositionService;
+import io.millrace.broker.rpc.manage.BrokerService;
 import io.millrace.broker.rpc.manage.ConnectionService;
 import io.millrace.broker.rpc.manage.ExchangeService;
 import io.millrace.broker.rpc.produce.ProduceService;
@@ -41,6 +43,7 @@ import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.management.ClientConnection;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.QueueServiceGrpc;
@@ -97,25 +100,29 @@ public final class GrpcServer {
     /** Starts the server, which listens once this returns. @throws FaultException PORT_IN_USE */
     public static GrpcServer start(Core core, GrpcSettings settings) {
         Errors errors = new Errors(settings.brokerId());
-        Gate gate = new Gate(errors, settings.brokerId());
+        Transport transport = new Transport(core.admission(), settings, core.logins()::isRequired, errors);
+        CallSockets sockets = new CallSockets(
+                settings.sockets(),
+                headers -> transport.consoleKey().equals(headers.get(Transport.CONSOLE)),
+                !core.logins().isPossible());
+        Gate gate = new Gate(errors, settings.brokerId(), sockets);
         Callers callers = new Callers(
                 core.logins(),
                 core.namespaces(),
                 shown -> isMember(core.metadata().image().brokers().get(shown.broker()), shown),
                 errors,
                 core.unready(),
-                settings.pendingLogins());
+                settings.pendingLogins(),
+                sockets);
         Deadlines deadlines = new Deadlines(settings.requestTimeout(), settings.nanos());
         HealthStatusManager health = new HealthStatusManager();
         PositionService positions = new PositionService(core, settings, errors, deadlines);
         GroupService groups = new GroupService(core, settings, errors, deadlines, gate);
         TransactionListing transactions = new TransactionListing(core.partitions(), settings.forwarding(), deadlines);
-        Transport transport = new Transport(core.admission(), settings, core.logins()::isRequired, errors);
         NettyServerBuilder builder = transport.serverBuilder();
         // with gRPC's own threads, as for the clients in this broker
         InternalNettyServerBuilder.useNioTransport(builder);
-        Server server = builder.channelFactory(
-                        () -> new LimitedServerChannel(settings.connections(), settings.pendingLogins()))
+        Server server = builder.channelFactory(() -> serverChannel(settings))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                 .callExecutor(new ByMethod(transport))
                 .withChildOption(ChannelOption.ALLOCATOR, BUFFERS)
@@ -145,6 +152,7 @@ public final class GrpcServer {
                 .addService(new QueueService(core, settings, errors, deadlines, gate))
                 .addService(new ExchangeService(core.management(), errors))
                 .addService(new ConnectionService(core.management(), errors))
+                .addService(new BrokerService(core.management(), errors))
                 .addService(new AccessService(
                         core.logins(), () -> core.metadata().image().access(), core.unready(), errors))
                 .addService(health.getHealthService())
@@ -166,6 +174,13 @@ public final class GrpcServer {
                 .scheduleWithFixedDelay(
                         callers::endInvalid, Logins.CHECK_MILLIS, Logins.CHECK_MILLIS, TimeUnit.MILLISECONDS);
         return new GrpcServer(server, gate, callers, health, core, transport);
+    }
+
+    private static LimitedServerChannel serverChannel(GrpcSettings settings) {
+        return new LimitedServerChannel(settings.connections(), connection -> {
+            var unused = settings.sockets().add(connection, ClientConnection.GRPC);
+            settings.pendingLogins().add(connection);
+        });
     }
 
     private static boolean isMember(@Nullable BrokerEntry entry, ClientCertificate shown) {

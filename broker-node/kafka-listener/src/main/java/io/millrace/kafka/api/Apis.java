@@ -65,7 +65,7 @@ public final class Apis {
                         4,
                         3,
                         ApiVersionsRequestData::new,
-                        (request, call) -> ApiVersions.answer(this, (short) 0)),
+                        (request, call) -> ApiVersions.handle(this, request, call)),
                 Api.of(19, 2, 7, 5, CreateTopicsRequestData::new, new CreateTopics(core)),
                 Api.of(20, 1, 6, 4, DeleteTopicsRequestData::new, new DeleteTopics(core)),
                 Api.of(21, 0, 2, 2, DeleteRecordsRequestData::new, new DeleteRecords(core)),

@@ -2,6 +2,8 @@ package io.millrace.kafka.wire;
 
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.net.ClientSocket;
+import io.millrace.broker.net.ConnectedClient;
 import io.millrace.broker.produce.AppendOrder;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
@@ -67,7 +69,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final FrameReceiver frames;
     private final UnstoredBatches unstored;
     private final Exchange.Context context;
-    private final ClientLink link = new ClientLink(new CompletableFuture<>(), this::disconnect);
+    private final ClientLink link;
     private final Deque<Exchange> running = new ArrayDeque<>();
     private @Nullable Future<?> idleCheck;
     private long activeNanos;
@@ -92,11 +94,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
      */
     record Limits(int maxProduceBytes, int maxOtherBytes, Duration frameTime, Duration idleTime, Duration stallTime) {}
 
-    Connection(Channel channel, Services services, Limits limits, ConnectionLogin login) {
+    Connection(Channel channel, Services services, Limits limits, ConnectionLogin login, ConnectedClient client) {
         this.channel = channel;
         this.services = services;
         this.limits = limits;
         this.login = login;
+        this.link = new ClientLink(client, new CompletableFuture<>(), this::disconnect);
         this.frames = new FrameReceiver(
                 services.admission(), channel.alloc(), channel.eventLoop(), this::resumed, this::disconnect);
         this.unstored = new UnstoredBatches(services.unstoredBatches());
@@ -107,8 +110,21 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 services.admission(),
                 this::onLoop,
                 services.workers(),
-                (version, client, held) -> new Call(
-                        version, client, login, unstored, appends, gaps, transaction, link, channel.eventLoop(), held),
+                (version, clientId, held) -> {
+                    client.setName(clientId);
+                    client.actsAs(login.caller());
+                    return new Call(
+                            version,
+                            clientId,
+                            login,
+                            unstored,
+                            appends,
+                            gaps,
+                            transaction,
+                            link,
+                            channel.eventLoop(),
+                            held);
+                },
                 this::disconnect);
     }
 
@@ -331,6 +347,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             exchange.release();
             return;
         }
+        link.client().actsAs(login.caller()); // the request may have completed a login
         ResponseChunks chunks = new ResponseChunks(response);
         services.traffic().sent(chunks.length());
         var written = channel.writeAndFlush(chunks);
@@ -399,6 +416,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void refuse(String reason) {
         if (!isClosed) {
             isClosed = true;
+            ClientSocket.refused(channel, reason);
             LOG.info("Closing the Kafka connection from {}: {}", channel.remoteAddress(), reason);
             var unused = channel.close();
         }

@@ -4,6 +4,8 @@ import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.net.ClientPort;
+import io.millrace.broker.net.ClientSocket;
+import io.millrace.broker.net.ClientSockets;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.common.Faults;
@@ -13,6 +15,7 @@ import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.security.ConnectionLogin;
+import io.millrace.management.ClientConnection;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -47,6 +50,7 @@ public final class KafkaServer implements AutoCloseable {
             ClientLogins logins,
             int threads,
             ConnectionLimit connections,
+            ClientSockets sockets,
             int maxProduceBytes,
             int maxOtherBytes,
             Duration idleTime,
@@ -74,12 +78,15 @@ public final class KafkaServer implements AutoCloseable {
                 settings.connections(),
                 settings.logins()::accepted,
                 channel -> {
+                    ClientSocket socket = settings.sockets().add(channel, ClientConnection.KAFKA);
                     settings.tls().accept(channel);
                     InetSocketAddress client = channel.remoteAddress(); // null: it is closed already
                     ConnectionLogin login =
                             new ConnectionLogin(settings.logins(), client == null ? null : client.getAddress());
                     channel.pipeline()
-                            .addLast(new ChunkedWriteHandler(), new Connection(channel, services, limits, login));
+                            .addLast(
+                                    new ChunkedWriteHandler(),
+                                    new Connection(channel, services, limits, login, socket.client()));
                 });
         InetSocketAddress address = settings.address();
         try {

@@ -1,6 +1,7 @@
 package io.millrace.broker.config;
 
 import io.millrace.broker.cluster.Address;
+import io.millrace.management.BrokerDetails;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The checked settings of one broker: every value of this type can be used. {@link Settings} has the meaning, range and
  * default of each setting. {@link ConfigLoader} creates a value from the file, the environment and the command line.
+ *
+ * @param shown all settings as operators see them, without secrets
  */
 public record BrokerConfig(
         Path dataDirectory,
@@ -29,8 +32,10 @@ public record BrokerConfig(
         Tls tls,
         Oidc oidc,
         Audit audit,
-        Duration stopGrace) {
+        Duration stopGrace,
+        List<BrokerDetails.SettingValue> shown) {
     public BrokerConfig {
+        shown = List.copyOf(shown);
         Settings.HTTP_PORT.check(httpPort);
         Settings.STOP_GRACE.check(stopGrace);
         if (!peers.isStandalone()) {

@@ -2,15 +2,18 @@ package io.millrace.broker.config;
 
 import io.millrace.broker.cluster.Address;
 import io.millrace.error.ErrorCode;
+import io.millrace.management.BrokerDetails;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -57,6 +60,10 @@ public final class ConfigLoader {
     private final int processors;
     private final long heapBytes;
     private final Map<String, Value> values = new HashMap<>();
+
+    /** What {@code auto} stands for on this machine, by key. */
+    private final Map<String, String> computed = new HashMap<>();
+
     private @Nullable Path folder;
 
     private record Value(String text, String origin) {}
@@ -175,7 +182,7 @@ public final class ConfigLoader {
                         value(Settings.BALANCE_DELAY),
                         value(Settings.BALANCE_DISK_PERCENT)),
                 new BrokerConfig.Storage(
-                        valueOr(Settings.SHARDS, Math.max(1, Math.min(2, processors / 4))),
+                        valueOrComputed(Settings.SHARDS, Math.max(1, Math.min(2, processors / 4))),
                         value(Settings.SEGMENT_BYTES),
                         value(Settings.DISK_RESERVE),
                         value(Settings.REWRITE_RATE),
@@ -183,9 +190,9 @@ public final class ConfigLoader {
                         value(Settings.SCRUB_INTERVAL)),
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
-                        Math.toIntExact(valueOr(Settings.AMQP_MAX_MESSAGE_BYTES, automaticAmqpBodyBytes())),
+                        Math.toIntExact(valueOrComputed(Settings.AMQP_MAX_MESSAGE_BYTES, automaticAmqpBodyBytes())),
                         Math.toIntExact(value(Settings.MAX_RESPONSE_BYTES)),
-                        valueOr(
+                        valueOrComputed(
                                 Settings.BYTES_IN_FLIGHT,
                                 Math.max(16L << 20, Math.min(heapBytes / 5, spareHeapThird()))),
                         value(Settings.MAX_CALLS),
@@ -216,7 +223,8 @@ public final class ConfigLoader {
                         value(Settings.TLS_CLIENT_AUTHORITIES)),
                 oidc(),
                 new BrokerConfig.Audit(value(Settings.AUDIT_FILE), value(Settings.AUDIT_FILE_BYTES)),
-                value(Settings.STOP_GRACE));
+                value(Settings.STOP_GRACE),
+                shown());
         if (config.defaults().partitions() > config.limits().maxPartitionsPerTopic()) {
             throw Settings.DEFAULT_PARTITIONS.refused("exceeds " + Settings.MAX_PARTITIONS.key());
         }
@@ -244,9 +252,9 @@ public final class ConfigLoader {
                 value(Settings.KAFKA_ADVERTISED_PORT),
                 value(Settings.KAFKA_CREATE_TOPICS),
                 value(Settings.KAFKA_IDLE_TIME),
-                Math.toIntExact(valueOr(
+                Math.toIntExact(valueOrComputed(
                         Settings.KAFKA_MAX_REQUEST_BYTES, Math.min(100L << 20, Math.max(1L << 20, spareHeapThird())))),
-                valueOr(Settings.KAFKA_THREADS, Math.max(1, processors / 4)),
+                valueOrComputed(Settings.KAFKA_THREADS, Math.max(1, processors / 4)),
                 new BrokerConfig.KafkaGroups(
                         value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),
                 new BrokerConfig.KafkaOutside(
@@ -386,5 +394,26 @@ public final class ConfigLoader {
         return value == null || value.text().strip().equals(Settings.AUTO)
                 ? automatic
                 : setting.parse(value.text(), value.origin());
+    }
+
+    private <T extends Comparable<? super T>> T valueOrComputed(Setting<T> setting, T automatic) {
+        computed.put(setting.key(), setting.print(automatic));
+        return valueOr(setting, automatic);
+    }
+
+    /** To be called after all values were read. */
+    private List<BrokerDetails.SettingValue> shown() {
+        return Settings.all().stream()
+                .sorted(Comparator.comparing(Setting::key))
+                .map(this::shown)
+                .toList();
+    }
+
+    private BrokerDetails.SettingValue shown(Setting<?> setting) {
+        Value value = values.getOrDefault(
+                setting.key(), new Value(Objects.requireNonNullElse(setting.defaultText(), ""), "default"));
+        String text = value.text().strip();
+        return setting.shown(
+                text.equals(Settings.AUTO) ? computed.getOrDefault(setting.key(), text) : text, value.origin());
     }
 }

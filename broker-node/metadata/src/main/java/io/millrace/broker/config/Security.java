@@ -1,6 +1,7 @@
 package io.millrace.broker.config;
 
 import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.management.BrokerDetails;
 import org.jspecify.annotations.Nullable;
 
 /** The setting {@code security}. Only this class decides what it means for a broker. */
@@ -51,7 +52,14 @@ public enum Security {
                         tls.clientAuthorities()),
                 config.oidc(),
                 config.audit(),
-                config.stopGrace());
+                config.stopGrace(),
+                config.shown().stream().map(decided::replacing).toList());
+    }
+
+    private BrokerDetails.SettingValue replacing(BrokerDetails.SettingValue setting) {
+        return setting.key().equals(Settings.SECURITY.key())
+                ? Settings.SECURITY.shown(Settings.SECURITY.print(this), setting.source())
+                : setting;
     }
 
     /**

@@ -1,12 +1,15 @@
 package io.millrace.broker.config;
 
 import io.millrace.error.ErrorCode;
+import io.millrace.management.BrokerDetails;
 import io.millrace.text.Durations;
 import io.millrace.text.Sizes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the value's type
  */
 public final class Setting<T extends Comparable<? super T>> {
+    private static final Pattern SECRET = Pattern.compile("(?<=://)[^?]*(?=@)|(?<=\\?).+|-----BEGIN.*", Pattern.DOTALL);
+
     private final String key;
     private final String form;
     private final Function<String, T> parser;
@@ -121,6 +126,20 @@ public final class Setting<T extends Comparable<? super T>> {
         return min == null || max == null
                 ? choices.stream().map(printer).collect(Collectors.joining(", "))
                 : printer.apply(min) + " to " + printer.apply(max);
+    }
+
+    String print(T value) {
+        return printer.apply(value);
+    }
+
+    /** Describes a value for operators. No setting is a secret, but a URL may contain one, and a key may be pasted in place of its path. */
+    BrokerDetails.SettingValue shown(String text, String origin) {
+        return new BrokerDetails.SettingValue(
+                key,
+                SECRET.matcher(text).replaceAll("[hidden]"),
+                origin,
+                Objects.requireNonNullElse(defaultText, ""),
+                meaning);
     }
 
     T parse(String text, String origin) {

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.error.ErrorCode;
+import io.millrace.management.BrokerDetails;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,7 +71,8 @@ final class ConfigLoaderTest {
                         new BrokerConfig.Tls(Security.AUTO, null, "tls/broker.pem", "tls/broker.key", "tls/ca.pem", ""),
                         BrokerConfig.Oidc.NONE,
                         new BrokerConfig.Audit("", 100L << 20),
-                        Duration.ofSeconds(10)));
+                        Duration.ofSeconds(10),
+                        config.shown()));
     }
 
     @ParameterizedTest
@@ -230,5 +233,31 @@ final class ConfigLoaderTest {
                 .set("limits.max-batch-bytes", batch)
                 .load();
         assertThat(config.limits().maxAmqpBodyBytes()).isEqualTo(expectedKib << 10);
+    }
+
+    @Test
+    void showsTheValueInEffectWithItsSource() {
+        BrokerConfig config =
+                loader().environment(Map.of("MILLRACE_CLUSTER_RACK", "east")).load();
+        assertThat(Security.resolved(config, SecurityLevel.ALL).shown())
+                .hasSameSizeAs(Settings.all())
+                .extracting(one -> one.key() + "=" + one.value() + " (" + one.source() + ")")
+                .contains(
+                        "cluster.rack=east (environment variable MILLRACE_CLUSTER_RACK)",
+                        "kafka.threads=2 (default)",
+                        "security=on (default)");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "oidc.keys,https://ann:s3cret@id.example/keys?token=s3cret,https://[hidden]@id.example/keys?[hidden]",
+        "oidc.keys,https://id.example/keys?as=a@b&token=s3cret,https://id.example/keys?[hidden]",
+        "tls.key,-----BEGIN PRIVATE KEY----- s3cret,[hidden]"
+    })
+    void showsNoSecret(String key, String text, String shown) {
+        assertThat(loader().set(key, text).load().shown())
+                .filteredOn(one -> one.key().equals(key))
+                .extracting(BrokerDetails.SettingValue::value)
+                .containsExactly(shown);
     }
 }

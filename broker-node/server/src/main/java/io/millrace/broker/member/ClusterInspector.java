@@ -5,15 +5,18 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.HealthProblem;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.peer.PeerClient;
 import io.millrace.broker.placement.Move;
 import io.millrace.broker.placement.Reconciler;
 import io.millrace.error.FaultException;
+import io.millrace.v1.ProblemCode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -89,20 +92,24 @@ record ClusterInspector(
                 .toList();
     }
 
-    static List<String> problems(ClusterImage image, Map<Integer, BrokerStatus> statuses) {
+    static List<HealthProblem> problems(ClusterImage image, Map<Integer, BrokerStatus> statuses) {
         View view = new View(true, statuses.keySet(), statuses, List.of(), List.of());
-        List<String> problems = new ArrayList<>();
+        List<HealthProblem> problems = new ArrayList<>();
         if (image.clusterId() == null) {
-            problems.add("The cluster is not formed yet: it is waiting for all seeds to respond.");
+            problems.add(HealthProblem.ofCluster(
+                    ProblemCode.CLUSTER_NOT_FORMED,
+                    "The cluster is not formed yet: it is waiting for all seeds to respond."));
         }
         Set<Integer> expected = new TreeSet<>();
         image.shards().values().forEach(shard -> expected.addAll(shard.replicas()));
         expected.removeAll(image.brokers().keySet());
-        expected.forEach(broker -> problems.add("Broker " + broker + " has not registered yet."));
+        expected.forEach(broker -> problems.add(HealthProblem.ofBroker(
+                ProblemCode.BROKER_NOT_REGISTERED, broker, "Broker " + broker + " has not registered yet.")));
         for (BrokerEntry entry : image.brokers().values()) {
             int broker = entry.id();
             if (entry.state() != BrokerEntry.State.REMOVED && !view.reachable().contains(broker)) {
-                problems.add("Broker " + broker + " is not responding.");
+                problems.add(HealthProblem.ofBroker(
+                        ProblemCode.BROKER_UNREACHABLE, broker, "Broker " + broker + " is not responding."));
             }
         }
         problems.addAll(MissingListeners.problems(image.brokers().values()));
@@ -125,33 +132,57 @@ record ClusterInspector(
                     .max()
                     .orElse(-1);
             if (top < 0) {
-                problems.add("Shard " + shard.id() + " has no leader.");
+                problems.add(HealthProblem.leaderless(shard.id()));
             }
-            states.forEach((broker, state) -> {
-                if (!state.quarantined().isEmpty()) {
-                    problems.add(
-                            "Shard " + shard.id() + " is quarantined on broker " + broker + ": " + state.quarantined());
-                } else if (state.copy().isActive()) {
-                    problems.add("Shard " + shard.id() + " on broker " + broker + " "
-                            + state.copy().copying() + ".");
-                } else if (!state.copy().failure().isEmpty()) {
-                    problems.add(
-                            "Shard " + shard.id() + " on broker " + broker + " could not be copied from its leader: "
-                                    + state.copy().failure());
-                } else if (state.damagedExtents() > 0) {
-                    problems.add(damage(shard.id(), broker, state.damagedExtents()));
-                } else if (top - state.appliedIndex() > LAG) {
-                    problems.add("Shard " + shard.id() + " on broker " + broker + " is " + (top - state.appliedIndex())
-                            + " entries behind its leader.");
-                }
-            });
+            states.forEach(
+                    (broker, state) -> problem(shard.id(), broker, state, top).ifPresent(problems::add));
             for (int broker : shard.replicas()) {
                 if (view.reachable().contains(broker) && !states.containsKey(broker)) {
-                    problems.add("Shard " + shard.id() + " is assigned to broker " + broker
-                            + ", which has no replica of it.");
+                    problems.add(HealthProblem.ofReplica(
+                            ProblemCode.REPLICA_MISSING,
+                            shard.id(),
+                            broker,
+                            "Shard " + shard.id() + " is assigned to broker " + broker
+                                    + ", which has no replica of it."));
                 }
             }
         }
         return problems;
+    }
+
+    /** @param top the last entry that the leader has applied */
+    private static Optional<HealthProblem> problem(int shard, int broker, ReplicaState state, long top) {
+        if (!state.quarantined().isEmpty()) {
+            return Optional.of(HealthProblem.ofReplica(
+                    ProblemCode.REPLICA_QUARANTINED,
+                    shard,
+                    broker,
+                    "Shard " + shard + " is quarantined on broker " + broker + ": " + state.quarantined()));
+        } else if (state.copy().isActive()) {
+            return Optional.of(HealthProblem.ofReplica(
+                    ProblemCode.REPLICA_COPYING,
+                    shard,
+                    broker,
+                    "Shard " + shard + " on broker " + broker + " "
+                            + state.copy().copying() + "."));
+        } else if (!state.copy().failure().isEmpty()) {
+            return Optional.of(HealthProblem.ofReplica(
+                    ProblemCode.REPLICA_COPY_FAILED,
+                    shard,
+                    broker,
+                    "Shard " + shard + " on broker " + broker + " could not be copied from its leader: "
+                            + state.copy().failure()));
+        } else if (state.damagedExtents() > 0) {
+            return Optional.of(HealthProblem.ofReplica(
+                    ProblemCode.REPLICA_DAMAGED, shard, broker, damage(shard, broker, state.damagedExtents())));
+        } else if (top - state.appliedIndex() > LAG) {
+            return Optional.of(HealthProblem.ofReplica(
+                    ProblemCode.REPLICA_LAGGING,
+                    shard,
+                    broker,
+                    "Shard " + shard + " on broker " + broker + " is " + (top - state.appliedIndex())
+                            + " entries behind its leader."));
+        }
+        return Optional.empty();
     }
 }

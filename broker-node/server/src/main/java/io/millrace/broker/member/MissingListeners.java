@@ -1,8 +1,11 @@
 package io.millrace.broker.member;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.ops.HealthProblem;
+import io.millrace.v1.ProblemCode;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
@@ -17,23 +20,25 @@ public final class MissingListeners {
 
     private MissingListeners() {}
 
-    /** Returns a sentence for each broker and listener that is missing. */
-    public static List<String> problems(Collection<BrokerEntry> all) {
+    /** Returns a problem for each broker and listener that is missing. */
+    public static List<HealthProblem> problems(Collection<BrokerEntry> all) {
         List<BrokerEntry> brokers = all.stream()
                 .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
                 .toList();
-        List<String> problems = new ArrayList<>();
+        List<HealthProblem> problems = new ArrayList<>();
         SETTINGS.forEach((name, setting) -> {
             List<BrokerEntry> without = brokers.stream()
                     .filter(broker -> broker.listener(name) == null)
                     .toList();
             if (without.size() < brokers.size()) {
-                without.forEach(broker -> problems.add(
+                without.forEach(broker -> problems.add(HealthProblem.ofBroker(
+                        ProblemCode.LISTENER_MISSING,
+                        broker.id(),
                         "Kafka clients cannot reach broker " + broker.id() + " or the partitions that it leads: "
-                                + setting + " is set on other brokers, but not on this one."));
+                                + setting + " is set on other brokers, but not on this one.")));
             }
         });
-        problems.sort(null);
+        problems.sort(Comparator.comparing(HealthProblem::message));
         return problems;
     }
 }

@@ -4,6 +4,7 @@ import io.millrace.broker.access.Access;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.login.AccessAdmin;
+import io.millrace.broker.login.AccessRefusals;
 import io.millrace.broker.login.AdminToken;
 import io.millrace.broker.login.AuditLines;
 import io.millrace.broker.login.AuditLog;
@@ -31,7 +32,11 @@ record Authentication(Logins logins, ClientLogins clientLogins, UnreadyClients u
         Time time = host.environment().time();
         SecureRandom secrets = new SecureRandom();
         AuditLines lines = new AuditLines(host.directory().root(), config.audit());
-        AuditLog audit = new AuditLog(host.brokerId(), time, lines);
+        AuditLog audit = new AuditLog(
+                host.brokerId(),
+                time,
+                lines,
+                new AccessRefusals(host.sockets().refusals(), () -> view.image().access()));
         var unused = timers.scheduleWithFixedDelay(audit::writeRepeats, 1, 1, TimeUnit.SECONDS);
         UnreadyClients unready = new UnreadyClients(config.tls().security(), time);
         Access access =

@@ -9,6 +9,7 @@ import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.net.ConnectionBudget;
+import io.millrace.broker.ops.HealthProblem;
 import io.millrace.broker.ops.NewProblems;
 import io.millrace.broker.queue.admin.DeadLetterTrigger;
 import io.millrace.broker.queue.admin.DeadLetters;
@@ -94,7 +95,9 @@ public final class BackgroundWork {
                 timers,
                 "Checking the Kafka listeners",
                 () -> problems.of(
-                                MissingListeners.problems(view.image().brokers().values()))
+                                MissingListeners.problems(view.image().brokers().values()).stream()
+                                        .map(HealthProblem::message)
+                                        .toList())
                         .forEach(LOG::warn));
     }
 

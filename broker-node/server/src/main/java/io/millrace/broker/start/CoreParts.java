@@ -16,7 +16,6 @@ import io.millrace.broker.lifecycle.Changes;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.login.PasswordChecks;
 import io.millrace.broker.manage.BrokerSurvey;
-import io.millrace.broker.manage.Clients;
 import io.millrace.broker.manage.Management;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -216,7 +215,8 @@ public record CoreParts(
                         view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
                 new Erasures(shared, toShards, environment.time(), nanos),
                 new Management(
-                        new Clients(new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos)),
+                        new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos),
+                        host.sockets(),
                         namespaces,
                         parts.pool("management", MANAGEMENT_THREADS)),
                 authentication.logins(),

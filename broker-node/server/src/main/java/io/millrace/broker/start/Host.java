@@ -15,9 +15,11 @@ import io.millrace.broker.metadata.replica.MetadataMachine;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metrics.BrokerMetrics;
+import io.millrace.broker.net.ClientSockets;
 import io.millrace.broker.net.ConnectionBudget;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
+import io.millrace.broker.net.Refusals;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.ops.MetricsVisitors;
 import io.millrace.broker.ops.OpsServer;
@@ -53,6 +55,7 @@ public record Host(
         BrokerTls tls,
         ConnectionBudget connectionBudget,
         PendingLogins pendingLogins,
+        ClientSockets sockets,
         Opening opening,
         Readiness readiness,
         OpsServer ops,
@@ -75,13 +78,14 @@ public record Host(
         PendingLogins pendingLogins = new PendingLogins(config.limits().connectionsWithoutLogin(), tls::isRequired);
         BrokerMetrics.pendingLogins(metrics, pendingLogins);
         ConnectionBudget budget = ConnectionBudget.ofProcess();
+        Refusals refusals = new Refusals(config.cluster().brokerId(), environment.time());
         Opening opening = new Opening();
         Readiness readiness = new Readiness(opening::state);
         OpsServer ops = parts.add(
                 "http",
                 OpsServer.start(
                         new InetSocketAddress(config.listen().host(), config.httpPort()),
-                        connectionLimit("HTTP", config, budget, environment),
+                        connectionLimit("HTTP", config, budget, refusals, environment),
                         pendingLogins,
                         metrics::scrape,
                         readiness,
@@ -97,6 +101,7 @@ public record Host(
                 tls,
                 budget,
                 pendingLogins,
+                new ClientSockets(config.cluster().brokerId(), refusals, environment.time(), environment.nanos()),
                 opening,
                 readiness,
                 ops,
@@ -172,13 +177,13 @@ public record Host(
     }
 
     ConnectionLimit connectionLimit(String port) {
-        return connectionLimit(port, config, connectionBudget, environment);
+        return connectionLimit(port, config, connectionBudget, sockets.refusals(), environment);
     }
 
     private static ConnectionLimit connectionLimit(
-            String port, BrokerConfig config, ConnectionBudget budget, Environment environment) {
+            String port, BrokerConfig config, ConnectionBudget budget, Refusals refusals, Environment environment) {
         BrokerConfig.Limits limits = config.limits();
         return new ConnectionLimit(
-                port, limits.connections(), limits.connectionsPerAddress(), budget, environment.nanos());
+                port, limits.connections(), limits.connectionsPerAddress(), budget, refusals, environment.nanos());
     }
 }

@@ -79,6 +79,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
             advertised.addAll(frontEnd.listeners());
         }
         sample(host, core, history);
+        host.sockets().startSampling(built.timers());
         // Set last, so that a script that waits for /readyz finds every port open and the admin token written.
         host.readiness().by(() -> readiness(role.own().shards(), active));
         BrokerEntry entry = BrokerEntry.of(
@@ -90,6 +91,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                         role.peer())
                 .requiring(host.tls().level())
                 .with(advertised);
+        core.management().brokers().publish(new OwnDetails(host, ports, entry).describe());
         return new Listeners(grpc, List.copyOf(ports), entry);
     }
 
@@ -123,6 +125,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                         host.tls().grpc(),
                         connections,
                         host.pendingLogins(),
+                        host.sockets(),
                         active.forwarding(),
                         host.brokerId(),
                         BuildVersion.text(),
@@ -178,11 +181,13 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 host.metrics(),
                 host.tls(),
                 host.pendingLogins(),
+                host.sockets(),
                 host.readiness(),
                 host::connectionLimit,
                 built.calls(),
                 built.readers(),
                 built.timers(),
+                host.environment().time(),
                 host.nanos());
         // An upgrade alone must not take the default port from a Kafka on the same machine.
         boolean skipsKafka =

@@ -6,16 +6,21 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.net.ClientSockets;
+import io.millrace.broker.net.Refusals;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.rpc.call.CallReset;
+import io.millrace.broker.rpc.call.CallSockets;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.SplittableRandom;
 
 /** Runs {@link WorkStream}s on simulated calls. */
@@ -30,7 +35,9 @@ public final class WorkStreams {
         this.queues = new QueueCore(new QueueAdmin(null, partitions, null, null, null), null, dispatch, null, loader);
         this.leaders = new QueueLeaders(partitions);
         this.errors = new Errors(broker);
-        this.gate = new Gate(errors, broker);
+        InstantSource clock = InstantSource.fixed(Instant.EPOCH);
+        ClientSockets none = new ClientSockets(broker, new Refusals(broker, clock), clock, () -> 0);
+        this.gate = new Gate(errors, broker, new CallSockets(none, headers -> false, true));
     }
 
     public StreamObserver<WorkRequest> accept(ServerCallStreamObserver<WorkResponse> responses) {

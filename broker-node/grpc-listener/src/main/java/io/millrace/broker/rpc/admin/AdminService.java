@@ -370,7 +370,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 image.shards().values().stream()
                         .filter(shard -> shard.state() != ShardEntry.State.CREATING)
                         .forEach(shard -> response.addShards(description(shard, view)));
-                response.addAllProblems(view.problems());
+                view.problems()
+                        .forEach(problem ->
+                                response.addProblems(problem.message()).addProblemDetails(problem.encode()));
                 view.moves().forEach(move -> response.addMoves(description(move)));
             }
             return response.setFormats(image.formats())

@@ -18,6 +18,7 @@ import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.net.ConnectedClient;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.common.Faults;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 /** Identifies the caller and the namespace of each call, and refuses calls without a login where the broker requires one. Thread safe. */
 public final class Callers implements ServerInterceptor {
     private static final Context.Key<Caller> KEY = Context.keyWithDefault("millrace-caller", Caller.UNKNOWN);
+    private static final Context.Key<ConnectedClient> CLIENT = Context.key("millrace-client");
     private static final Attributes.Key<ClientCertificate> CERTIFICATE = Attributes.Key.create("millrace-certificate");
 
     /** The same value in all calls of one client object, so that it can renew the login of its streams. */
@@ -58,6 +60,7 @@ public final class Callers implements ServerInterceptor {
     private final Errors errors;
     private final UnreadyCalls unready;
     private final PendingLogins pending;
+    private final CallSockets sockets;
     private final Set<OpenStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean isStarting = true;
 
@@ -71,7 +74,9 @@ public final class Callers implements ServerInterceptor {
             Predicate<ClientCertificate> isMember,
             Errors errors,
             UnreadyClients unready,
-            PendingLogins pending) {
+            PendingLogins pending,
+            CallSockets sockets) {
+        this.sockets = sockets;
         this.pending = pending;
         this.unready = new UnreadyCalls(unready);
         this.logins = logins;
@@ -132,6 +137,7 @@ public final class Callers implements ServerInterceptor {
                             "",
                             "The broker is starting and may not have loaded these credentials yet. Try again.")
                     : e.fault();
+            sockets.refused(call, headers, fault);
             call.close(Errors.described(fault), errors.trailers(fault));
             return new ServerCall.Listener<>() {};
         }
@@ -145,8 +151,10 @@ public final class Callers implements ServerInterceptor {
         if (login != null && method.equals(WHO_AM_I)) {
             renew(login, caller);
         }
-        Context context =
-                Origin.in(Context.current().withValue(KEY, caller), caller, headers.get(Origin.AUTHORIZATION));
+        Context context = Origin.in(
+                Context.current().withValues(KEY, caller, CLIENT, sockets.accepted(call, headers, caller)),
+                caller,
+                headers.get(Origin.AUTHORIZATION));
         ServerCall.Listener<Q> listener = Contexts.interceptCall(context, call, headers, next);
         boolean isUnary = call.getMethodDescriptor().getType() == MethodType.UNARY;
         return caller.user().isEmpty()
@@ -179,7 +187,7 @@ public final class Callers implements ServerInterceptor {
         return shown == null ? ClientCertificate.NONE : shown;
     }
 
-    private static boolean isOfBroker(ServerCall<?, ?> call) {
+    static boolean isOfBroker(ServerCall<?, ?> call) {
         return certificate(call).broker() != BrokerUri.NONE;
     }
 
@@ -269,6 +277,11 @@ public final class Callers implements ServerInterceptor {
      */
     public static Caller current() {
         return KEY.get();
+    }
+
+    /** Returns the client of the current call; null if a broker or the console has forwarded the call. */
+    public static @Nullable ConnectedClient connection() {
+        return CLIENT.get();
     }
 
     /** Runs a task of the current call as another caller. Calls to other brokers are made for that caller, too. */

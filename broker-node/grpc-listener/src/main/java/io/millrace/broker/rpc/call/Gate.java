@@ -30,13 +30,15 @@ public final class Gate implements ServerInterceptor {
 
     private final Errors errors;
     private final int brokerId;
+    private final CallSockets sockets;
     private final AtomicInteger openCalls = new AtomicInteger();
     private final Set<Runnable> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean isStopping;
 
-    public Gate(Errors errors, int brokerId) {
+    public Gate(Errors errors, int brokerId, CallSockets sockets) {
         this.errors = errors;
         this.brokerId = brokerId;
+        this.sockets = sockets;
     }
 
     /** Refuses new calls from now on, and asks open streams to end. */
@@ -80,6 +82,7 @@ public final class Gate implements ServerInterceptor {
         }
         Fault fault = isStopping ? stoppingFault() : protocolFault(headers.get(PROTOCOL_KEY));
         if (fault != null) {
+            sockets.refused(call, headers, fault);
             call.close(Errors.status(fault.code()).withDescription(fault.message()), errors.trailers(fault));
             return new ServerCall.Listener<>() {};
         }

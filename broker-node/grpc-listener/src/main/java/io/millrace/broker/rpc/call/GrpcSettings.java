@@ -4,6 +4,7 @@ import io.grpc.ServerCredentials;
 import io.millrace.broker.admin.BalanceAdmin;
 import io.millrace.broker.admin.BrokerChanges;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.net.ClientSockets;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.ClusterHealth;
@@ -26,6 +27,7 @@ public record GrpcSettings(
         ServerCredentials credentials,
         ConnectionLimit connections,
         PendingLogins pendingLogins,
+        ClientSockets sockets,
         @Nullable Forwarding forwarding,
         int brokerId,
         String version,

@@ -12,6 +12,8 @@ import io.millrace.v1.DisconnectRequest;
 import io.millrace.v1.DisconnectResponse;
 import io.millrace.v1.ListConnectionsRequest;
 import io.millrace.v1.ListConnectionsResponse;
+import io.millrace.v1.ListRefusalsRequest;
+import io.millrace.v1.ListRefusalsResponse;
 
 /** The gRPC service for client connections. It only translates between messages and the core. */
 public final class ConnectionService extends ConnectionServiceGrpc.ConnectionServiceImplBase {
@@ -53,5 +55,11 @@ public final class ConnectionService extends ConnectionServiceGrpc.ConnectionSer
             management.clients().close(caller, request.getId(), request.getReason());
             return DisconnectResponse.getDefaultInstance();
         });
+    }
+
+    @Override
+    public void listRefusals(ListRefusalsRequest request, StreamObserver<ListRefusalsResponse> responses) {
+        calls.answer(
+                responses, caller -> ConnectionWire.encode(management.clients().refusals(caller)));
     }
 }

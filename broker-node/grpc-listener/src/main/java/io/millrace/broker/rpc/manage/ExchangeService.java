@@ -13,6 +13,7 @@ import io.millrace.management.QueueStatistics;
 import io.millrace.management.QueueStatus;
 import io.millrace.management.wire.DefinitionWire;
 import io.millrace.management.wire.MessageWire;
+import io.millrace.management.wire.RouteWire;
 import io.millrace.v1.BindRequest;
 import io.millrace.v1.BindResponse;
 import io.millrace.v1.DeclareAmqpQueueRequest;
@@ -38,10 +39,14 @@ import io.millrace.v1.ListBindingsRequest;
 import io.millrace.v1.ListBindingsResponse;
 import io.millrace.v1.ListExchangesRequest;
 import io.millrace.v1.ListExchangesResponse;
+import io.millrace.v1.ListUnroutableRequest;
+import io.millrace.v1.ListUnroutableResponse;
 import io.millrace.v1.PublishMessageRequest;
 import io.millrace.v1.PublishMessageResponse;
 import io.millrace.v1.PurgeAmqpQueueRequest;
 import io.millrace.v1.PurgeAmqpQueueResponse;
+import io.millrace.v1.TestRouteRequest;
+import io.millrace.v1.TestRouteResponse;
 import io.millrace.v1.UnbindRequest;
 import io.millrace.v1.UnbindResponse;
 import java.util.List;
@@ -102,6 +107,9 @@ public final class ExchangeService extends ExchangeServiceGrpc.ExchangeServiceIm
                         .addAllBindings(messaging().bindings(caller).stream()
                                 .filter(binding ->
                                         !request.hasSource() || binding.source().equals(request.getSource()))
+                                .filter(binding -> !request.hasQueue()
+                                        || (binding.isToQueue()
+                                                && binding.destination().equals(request.getQueue())))
                                 .map(DefinitionWire::encode)
                                 .toList())
                         .build());
@@ -132,6 +140,18 @@ public final class ExchangeService extends ExchangeServiceGrpc.ExchangeServiceIm
                 caller -> PublishMessageResponse.newBuilder()
                         .setRouted(messaging().publish(caller, MessageWire.decode(request.getMessage())))
                         .build());
+    }
+
+    @Override
+    public void testRoute(TestRouteRequest request, StreamObserver<TestRouteResponse> responses) {
+        calls.answer(
+                responses,
+                caller -> RouteWire.encode(messaging().testRoute(caller, MessageWire.decode(request.getMessage()))));
+    }
+
+    @Override
+    public void listUnroutable(ListUnroutableRequest request, StreamObserver<ListUnroutableResponse> responses) {
+        calls.answer(responses, caller -> RouteWire.encode(messaging().unroutable(caller)));
     }
 
     @Override
@@ -208,8 +228,11 @@ public final class ExchangeService extends ExchangeServiceGrpc.ExchangeServiceIm
             ImportDefinitionsRequest request, StreamObserver<ImportDefinitionsResponse> responses) {
         calls.answer(responses, caller -> {
             byte[] json = request.getJsonBytes().toByteArray();
+            DefinitionsScope scope = scope(request.getAllNamespaces());
             return DefinitionWire.encode(
-                    management.definitions().apply(caller, scope(request.getAllNamespaces()), json));
+                    request.getDryRun()
+                            ? management.definitions().preview(caller, scope, json)
+                            : management.definitions().apply(caller, scope, json));
         });
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.kafka.api.call;
 
+import io.millrace.broker.net.ConnectedClient;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -9,4 +10,4 @@ import java.util.function.Consumer;
  * @param closed completes on the connection's thread
  * @param disconnect closes the connection with a reason, from any thread
  */
-public record ClientLink(CompletableFuture<Void> closed, Consumer<String> disconnect) {}
+public record ClientLink(ConnectedClient client, CompletableFuture<Void> closed, Consumer<String> disconnect) {}

@@ -55,10 +55,19 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
 
     /** Creates a namespace, unless the caller can already use it. Returns whether it is new. */
     public boolean createIfMissing(Caller caller, Namespace namespace) {
+        boolean isNew = wouldCreate(caller, namespace);
+        if (isNew) {
+            create(caller, namespace);
+        }
+        return isNew;
+    }
+
+    /** Makes the checks of {@link #createIfMissing} and returns its result, but creates nothing. */
+    public boolean wouldCreate(Caller caller, Namespace namespace) {
         if (exists(namespace) && caller.in(namespace).mayEnter()) {
             return false;
         }
-        create(caller, namespace);
+        var unused = caller.administer(Operation.CREATE, Resource.namespace(namespace.checked()), false);
         return true;
     }
 

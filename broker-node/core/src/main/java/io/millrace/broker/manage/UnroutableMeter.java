@@ -1,0 +1,100 @@
+package io.millrace.broker.manage;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.UnroutableRequest;
+import io.millrace.management.UnroutableCount;
+import io.millrace.management.wire.RouteWire;
+import io.millrace.v1.ListUnroutableResponse;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Counts the published messages that reach no queue, by exchange, and sums the counts of all brokers. Thread safe. */
+public final class UnroutableMeter {
+    /** A broker reports the exchanges with the newest such messages. */
+    private static final int MAX_REPORTED = 1_000;
+
+    private final BrokerSurvey brokers;
+    private final InstantSource clock;
+    private final Map<QualifiedName, UnroutableCount> counts = new ConcurrentHashMap<>();
+    private final LongAdder total = new LongAdder();
+
+    public UnroutableMeter(BrokerSurvey brokers, InstantSource clock) {
+        this.brokers = brokers;
+        this.clock = clock;
+        brokers.leaders()
+                .handlers()
+                .register(
+                        PeerServiceGrpc.getUnroutableMethod(),
+                        (request, deadline) -> local(new Namespace(request.getNamespace())));
+    }
+
+    /** Counts a message to an existing exchange. */
+    public void add(QualifiedName exchange, String routingKey) {
+        total.increment();
+        counts.merge(
+                exchange, new UnroutableCount(exchange.name(), 1, clock.millis(), routingKey), UnroutableCount::plus);
+    }
+
+    public long total() {
+        return total.sum();
+    }
+
+    /** Drops the counts of deleted exchanges. To be called periodically. */
+    public void forgetDeleted() {
+        counts.keySet().removeIf(exchange -> !exists(exchange));
+    }
+
+    private boolean exists(QualifiedName exchange) {
+        ClusterImage image = brokers.image().get();
+        return image.namespaces().contains(exchange.namespace())
+                && (exchange.name().isEmpty()
+                        || image.exchanges(exchange.namespace()).get(exchange.name()) != null);
+    }
+
+    private ListUnroutableResponse local(Namespace namespace) {
+        List<UnroutableCount> newest = counts.entrySet().stream()
+                .filter(entry -> entry.getKey().namespace().equals(namespace))
+                .map(Map.Entry::getValue)
+                .sorted(Comparator.comparingLong(UnroutableCount::lastMillis).reversed())
+                .limit(MAX_REPORTED)
+                .toList();
+        return RouteWire.encode(new UnroutableCount.Listing(newest, List.of()));
+    }
+
+    /** Returns the counts of the exchanges that the caller may describe, sorted by name. Blocks. */
+    public UnroutableCount.Listing list(Caller caller) {
+        UnroutableRequest request = UnroutableRequest.newBuilder()
+                .setNamespace(caller.namespace().name())
+                .build();
+        BrokerSurvey.Answers<UnroutableCount> all = brokers.run(broker -> {
+            var response = brokers.leaders()
+                    .callBroker(broker, PeerServiceGrpc.getUnroutableMethod(), request, brokers.deadlineNanos());
+            return RouteWire.decode(response).exchanges();
+        });
+        Map<String, UnroutableCount> sums = new TreeMap<>();
+        all.values().forEach(count -> sums.merge(count.exchange(), count, UnroutableCount::plus));
+        sums.keySet().removeIf(name -> !name.isEmpty() && !caller.may(Operation.DESCRIBE, Resource.topic(name)));
+        return new UnroutableCount.Listing(
+                sums.values().stream().map(count -> shown(caller, count)).toList(), all.missing());
+    }
+
+    /** A routing key is part of a message, so it is shown to those who could have received the message. */
+    private static UnroutableCount shown(Caller caller, UnroutableCount count) {
+        Resource source =
+                count.exchange().isEmpty() ? Resource.queue(count.lastRoutingKey()) : Resource.topic(count.exchange());
+        return caller.may(Operation.READ, source)
+                ? count
+                : new UnroutableCount(count.exchange(), count.messages(), count.lastMillis(), "");
+    }
+}
