@@ -1,5 +1,6 @@
 package io.millrace.broker;
 
+import io.millrace.broker.fixture.Reassigner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -119,6 +120,24 @@ final class GrowthTest {
                     .atMost(LONG)
                     .until(() -> cluster.broker(2).metric("millrace_brokers_connected") == 1);
             assertThat(DataDirectory.readShards(cluster.directory(2))).containsExactly(3);
+        }
+    }
+
+    @Test
+    void aNewShardAdoptsTheTimeOfShardsThatAreAheadOfTheClocks() {
+        try (TestCluster cluster = TestCluster.start(directory, 1)) {
+            TestBroker broker = cluster.broker(1);
+            OpenShards shards = broker.broker.shards();
+            long ahead = shards.required(1).time().nowMillis() + Duration.ofHours(1).toMillis();
+            shards.required(1).time().reached(ahead);
+            broker.createTopic("flights", 1);
+
+            addShard(Objects.requireNonNull(shards.metadata()), 2, List.of(1));
+
+            assertThat(shards.required(2).stats().shardTimeMicros() / 1_000)
+                    .as("the time of its last entry")
+                    .isGreaterThanOrEqualTo(ahead);
+            new Reassigner(broker).move("flights", 0, 2);
         }
     }
 

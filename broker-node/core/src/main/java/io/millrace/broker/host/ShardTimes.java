@@ -79,10 +79,11 @@ public final class ShardTimes {
             long steadyNow = steady.read(clocks.isSteady(self, now)).orElse(WallClocks.NOT_KNOWN);
             clocks.heard(self, now, steadyNow);
             others.send(now, steadyNow);
-            clocks.agreed(replicas(ShardEntry.METADATA_SHARD)).ifPresent(steady::align);
+            List<Integer> sources = replicas(ShardEntry.METADATA_SHARD);
+            clocks.agreed(sources).ifPresent(agreed -> steady.align(agreed, sources.contains(self)));
             MetadataReplica metadata = shards.metadata();
             if (metadata != null) {
-                clocks.reached(replicas(ShardEntry.METADATA_SHARD)).ifPresent(metadata::reached);
+                clocks.reached(sources).ifPresent(metadata::reached);
             }
             for (Shard shard : shards.shards()) {
                 clocks.reached(replicas(shard.id())).ifPresent(shard.time()::reached);

@@ -156,9 +156,13 @@ public final class SteadyClock {
     /**
      * Adopts the time of the cluster if the last reading is far from it. Otherwise a wall clock that was wrong at the
      * first start would count against the majority for ever.
+     *
+     * @param isSource this clock is one of those that define the cluster's time. They tolerate more, because delayed
+     * reports would make them set each other back. The others follow closely, so that all shards have the same time.
      */
-    public void align(long agreedMillis) {
-        if (last != null && Math.abs(agreedMillis - last.steadyMillis()) > CORRECTION_MILLIS) {
+    public void align(long agreedMillis, boolean isSource) {
+        long tolerance = isSource ? CORRECTION_MILLIS : TOLERANCE_MILLIS;
+        if (last != null && Math.abs(agreedMillis - last.steadyMillis()) > tolerance) {
             last = new Mark(agreedMillis, last.wallMillis(), last.uptime());
             isSettled = true;
         }

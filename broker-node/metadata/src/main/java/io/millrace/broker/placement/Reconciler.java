@@ -38,8 +38,8 @@ public final class Reconciler {
      */
     static final long CLOSE_ENTRIES = 200;
 
-    /** Maximum difference between the time of a new shard and that of the others. */
-    private static final long CLOSE_MILLIS = 5_000;
+    /** How far the time of a new shard may be ahead of that of the others. */
+    private static final long MAX_AHEAD_MILLIS = 5_000;
 
     private final ClusterImage image;
     private final Seen seen;
@@ -177,17 +177,20 @@ public final class Reconciler {
         return new Next(new Step.Bootstrap(entry.id(), seat), "broker " + seat.broker() + " is creating the shard");
     }
 
-    /** A shard's time never falls, so one that has started with a wrong clock would expire records early for ever. */
+    /** Partitions move only between shards with about the same time, and the time of a shard never falls. */
     private Next activate(int id, Seen.Shard shard) {
         List<Long> times = image.servingShards().stream()
                 .flatMap(other -> Stream.ofNullable(seen.shard(other)))
                 .map(Seen.Shard::timeMillis)
                 .sorted()
                 .toList();
-        return !times.isEmpty() && Math.abs(shard.timeMillis() - times.get(times.size() / 2)) <= CLOSE_MILLIS
-                ? new Next(new Step.Activate(id), "the new shard is being activated")
-                : new Next(
-                        null, "the time of the new shard differs from that of the others; check the brokers' clocks");
+        if (times.isEmpty()) {
+            return new Next(null, "no other shard has a leader that reports its time");
+        }
+        long median = times.get(times.size() / 2);
+        return shard.timeMillis() - median <= MAX_AHEAD_MILLIS
+                ? new Next(new Step.Activate(id, shard.leader().broker(), median), "the new shard is being activated")
+                : new Next(null, "the time of the new shard is ahead of that of the others; check the brokers' clocks");
     }
 
     private void count(Set<Integer> involved) {

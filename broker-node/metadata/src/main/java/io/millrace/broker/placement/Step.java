@@ -9,8 +9,12 @@ public sealed interface Step {
     /** Creates a new shard, with its founder as the only member. A broker does so at most once for a shard. */
     record Bootstrap(int shard, Seat seat) implements Step {}
 
-    /** Lets a new shard receive partitions and slots. */
-    record Activate(int shard) implements Step {}
+    /**
+     * Advances the time of a new shard to that of the others, and then lets it receive partitions and slots.
+     *
+     * @param leader broker id
+     */
+    record Activate(int shard, int leader, long timeMillis) implements Step {}
 
     /**
      * Prepares a shard of a formerly standalone broker for further members. Its Raft configuration gets the broker's

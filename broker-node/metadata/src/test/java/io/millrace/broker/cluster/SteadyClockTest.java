@@ -156,10 +156,19 @@ class SteadyClockTest {
     @Test
     void adoptsTheTimeOfTheClusterOnlyIfItIsFarOff() {
         assertThat(clock.read(false)).hasValue(START);
-        clock.align(START - 5_000);
+        clock.align(START - 5_000, true);
         assertThat(clock.read(false)).hasValue(START);
-        clock.align(START - DAY);
+        clock.align(START - DAY, true);
         assertThat(clock.read(false)).hasValue(START - DAY);
+    }
+
+    @Test
+    void followsTheClusterCloselyIfItDoesNotDefineItsTime() {
+        assertThat(clock.read(false)).hasValue(START);
+        clock.align(START - 1_000, false);
+        assertThat(clock.read(false)).hasValue(START);
+        clock.align(START - 5_000, false);
+        assertThat(clock.read(false)).hasValue(START - 5_000);
     }
 
     @Test

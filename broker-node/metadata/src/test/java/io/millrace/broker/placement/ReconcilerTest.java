@@ -315,7 +315,9 @@ final class ReconcilerTest {
         assertThat(steps(image, created, Map.of(1, at(1, 1_000), 2, at(2, 7_000))))
                 .isEmpty();
         assertThat(steps(image, created, Map.of(1, at(1, 1_000), 2, at(2, 5_000))))
-                .containsExactly(new Step.Activate(2));
+                .containsExactly(new Step.Activate(2, 2, 1_000));
+        assertThat(steps(image, created, Map.of(1, at(1, 900_000), 2, at(2, 5_000))))
+                .containsExactly(new Step.Activate(2, 2, 900_000));
     }
 
     @Test

@@ -62,6 +62,9 @@ final class PlacementLoop {
     private static final long CHANGE_NANOS = TimeUnit.SECONDS.toNanos(50);
     private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** Short, because a new shard stays behind the others by the delay of this call. */
+    private static final long SET_TIME_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final BooleanSupplier leadsMetadata;
     private final Supplier<ClusterImage> image;
     private final MetadataShard metadata;
@@ -217,7 +220,13 @@ final class PlacementLoop {
                     .build();
             brokers.callBroker(
                     bootstrap.seat().broker(), PeerServiceGrpc.getOpenReplicaMethod(), request, after(OPEN_NANOS));
-        } else if (step instanceof Step.Activate) {
+        } else if (step instanceof Step.Activate activate) {
+            OpenReplicaRequest request = OpenReplicaRequest.newBuilder()
+                    .setShard(activate.shard())
+                    .setTimeMillis(activate.timeMillis())
+                    .setMetadataVersion(current.version())
+                    .build();
+            brokers.callBroker(activate.leader(), PeerServiceGrpc.getOpenReplicaMethod(), request, after(SET_TIME_NANOS));
             metadata.scale().activateShard(step.shard());
         } else if (step instanceof Step.UpdateAddress update) {
             ReplicaSeat leader =

@@ -1,5 +1,7 @@
 package io.millrace.broker.member;
 
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.shard.Shard;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.copy.ReplicaCopies;
 import io.millrace.broker.leader.PeerHandlers;
@@ -54,12 +56,22 @@ record ReplicaCalls(
         if (request.getBootstrap()) {
             checkIsFounder(shard);
             own.shards().create(shard, PeerBook.voter(self));
+        } else if (request.getTimeMillis() != 0) {
+            advanceTime(own.shards().required(shard), request.getTimeMillis(), deadlineNanos);
         } else if (request.getDamage() == 0) {
             own.shards().add(shard);
         } else {
             copies.without(shard, deadlineNanos, () -> own.shards().refill(shard, request.getDamage()));
         }
         return OpenReplicaResponse.getDefaultInstance();
+    }
+
+    /** The entry stores the time on all replicas. In an active shard, records would expire early. */
+    private void advanceTime(Shard shard, long timeMillis, long deadlineNanos) {
+        if (!view.image().servingShards().contains(shard.id())) {
+            shard.time().reached(timeMillis);
+            await(shard.execute(new ShardCommand.ReadBarrier(), deadlineNanos), shard.id(), deadlineNanos);
+        }
     }
 
     private void checkIsFounder(int shard) {
@@ -150,7 +162,7 @@ record ReplicaCalls(
         return Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - nanos.getAsLong()));
     }
 
-    private void await(CompletableFuture<Void> change, int shard, long deadlineNanos) {
+    private void await(CompletableFuture<?> change, int shard, long deadlineNanos) {
         var unused = Waiting.await(change, "shard/" + shard, deadlineNanos, nanos);
     }
 }
