@@ -1,10 +1,12 @@
 package io.millrace.broker.reassign;
 
+import com.google.common.primitives.Longs;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps a copy from delaying clients. Their writes wait behind an import in the target's log, so imports are small, and
- * a pause follows each. A copy that would not catch up with its partitions in this way goes at full speed. Pure.
+ * a pause follows each. A copy goes at full speed if it would not catch up with its partitions in this way, or would
+ * fall below a minimum rate: overloaded brokers need the move most. Pure.
  */
 final class CopyPace {
     static final int SMALL_BYTES = 256 << 10;
@@ -14,9 +16,21 @@ final class CopyPace {
     private static final int PAUSE_FACTOR = 2;
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final int MIN_RATE_DIVISOR = 16;
 
     /** Twice the appended bytes less the copied ones. While it is low, each pass has half the bytes of the last. */
     private long deficit;
+
+    /** The bytes that the minimum rate demands less the copied ones. Limited, so that a stall causes no long burst. */
+    private long overdue;
+
+    private final long minBytesPerSecond;
+    private long pauseNanos;
+
+    /** @param copyRate {@code cluster.copy-rate}, in bytes per second */
+    CopyPace(long copyRate) {
+        this.minBytesPerSecond = copyRate / MIN_RATE_DIVISOR;
+    }
 
     /**
      * Notes an import, and returns how long to pause after it.
@@ -25,7 +39,10 @@ final class CopyPace {
      */
     long imported(long recordBytes, long tookNanos, long appendedBytes) {
         deficit = Math.max(0, deficit + 2 * appendedBytes - recordBytes);
-        return isBehind() || recordBytes < SMALL_BYTES / 4 ? 0 : Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * tookNanos);
+        double demanded = (pauseNanos + tookNanos) / 1e9 * minBytesPerSecond;
+        overdue = Longs.constrainToRange(Math.round(demanded + (double) (overdue - recordBytes)), 0, 2L * LARGE_BYTES);
+        pauseNanos = isBehind() || recordBytes < SMALL_BYTES / 4 ? 0 : Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * tookNanos);
+        return pauseNanos;
     }
 
     int importBytes() {
@@ -33,6 +50,6 @@ final class CopyPace {
     }
 
     private boolean isBehind() {
-        return deficit > LARGE_BYTES;
+        return Math.max(deficit, overdue) > LARGE_BYTES;
     }
 }

@@ -20,6 +20,7 @@ public final class Imports {
     private final LeaderClient leaders;
     private final LongSupplier nanos;
     private final RatePace pace;
+    private final long bytesPerSecond;
 
     /** Fair, so that the reassignments of this broker share the rate equally. */
     private final ReentrantLock turns = new ReentrantLock(true);
@@ -29,8 +30,13 @@ public final class Imports {
         this.appends = appends;
         this.leaders = leaders;
         this.nanos = nanos;
+        this.bytesPerSecond = bytesPerSecond;
         this.pace = new RatePace(bytesPerSecond, nanos);
         leaders.handlers().register(PeerServiceGrpc.getImportReassignedMethod(), this::accept);
+    }
+
+    long copyRate() {
+        return bytesPerSecond;
     }
 
     /** Waits until the rate allows these bytes, or until {@link #stop}. */

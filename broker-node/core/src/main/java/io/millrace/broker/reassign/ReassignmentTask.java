@@ -40,7 +40,7 @@ final class ReassignmentTask {
     private final LeaderTerm term;
     private final Reassignments.Services services;
     private final BooleanSupplier isStopping;
-    private final CopyPace pace = new CopyPace();
+    private final CopyPace pace;
     private final Map<PartitionId, Long> logEnds = new HashMap<>();
     private volatile @Nullable ReassignmentState running;
     private volatile boolean isThrottled;
@@ -51,6 +51,7 @@ final class ReassignmentTask {
         this.term = term;
         this.services = services;
         this.isStopping = isStopping;
+        this.pace = new CopyPace(services.imports().copyRate());
     }
 
     void run() {

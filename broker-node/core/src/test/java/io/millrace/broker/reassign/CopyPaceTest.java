@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class CopyPaceTest {
-    private final CopyPace pace = new CopyPace();
+    private final CopyPace pace = new CopyPace(64 << 20);
 
     @Test
     void aCopyGivesWayOnlyWhileItGainsOnTheWriters() {
@@ -18,6 +18,18 @@ class CopyPaceTest {
 
         assertThat(pace.imported(CopyPace.LARGE_BYTES, 1_000, 0)).isPositive();
         assertThat(pace.importBytes()).isEqualTo(CopyPace.SMALL_BYTES);
+    }
+
+    @Test
+    void slowImportsStillReachASixteenthOfTheCopyRate() {
+        long tookNanos = 200_000_000;
+        long copied = 0;
+        for (long nanos = 0; nanos < 100_000_000_000L; ) {
+            int bytes = pace.importBytes();
+            nanos += tookNanos + pace.imported(bytes, tookNanos, 0);
+            copied += bytes;
+        }
+        assertThat(copied >> 20).isBetween(390L, 410L);
     }
 
     @Test
