@@ -1,5 +1,12 @@
 package io.millrace.broker.balance;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+import java.util.function.UnaryOperator;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.HashMap;
+import java.util.Map;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -97,9 +104,26 @@ public final class Balancer {
                 || !seen.obstacles().isEmpty()) {
             return all;
         }
+        return all.and(evenReplicas(image, seen));
+    }
+
+    private static Decision evenReplicas(ClusterImage image, Observation seen) {
+        Map<Integer, Long> room = new HashMap<>(seen.roomBytes());
         List<Action> placements = new ArrayList<>();
-        Spread.even(image).forEach((shard, replicas) -> placements.add(new Action.Place(shard, replicas)));
-        return all.and(Decision.of(placements));
+        for (Map.Entry<Integer, List<Integer>> one : Spread.even(image).entrySet()) {
+            ShardEntry shard = Objects.requireNonNull(image.shards().get(one.getKey()));
+            for (int broker : one.getValue()) {
+                if (!shard.replicas().contains(broker)
+                        && room.merge(broker, -seen.load(shard.id()).bytes(), Long::sum) < 0) {
+                    return Decision.waiting(
+                            "No replicas move, because the disk of broker " + broker
+                                    + " would exceed cluster.balance-disk-percent with its share of them.",
+                            false);
+                }
+            }
+            placements.add(new Action.Place(shard.id(), one.getValue()));
+        }
+        return Decision.of(placements);
     }
 
     private Decision changeShards(ClusterImage image, Observation seen, Optional<String> obstacle, boolean isStable) {
@@ -143,18 +167,28 @@ public final class Balancer {
         return actions;
     }
 
-    /** Retires the lightest shards that can be emptied. */
+    /** Retires the lightest shards that can be emptied, of the brokers that lead the most. So each keeps its share. */
     private Decision retire(ClusterImage image, Observation seen, int surplus) {
         Set<Integer> pinned = pinned(image);
         Load total = seen.total();
-        List<Action> actions = ShardCount.inState(image, ShardEntry.State.ACTIVE).stream()
+        List<Integer> active = ShardCount.inState(image, ShardEntry.State.ACTIVE);
+        UnaryOperator<Integer> leader = shard -> Objects.requireNonNull(image.shards().get(shard)).replicas().get(0);
+        Multiset<Integer> leads = HashMultiset.create(active.stream().map(leader).toList());
+        List<Integer> removable = active.stream()
                 .filter(shard -> !pinned.contains(shard)
                         && !imbalances.isStuck(shard)
                         && seen.loads().containsKey(shard))
-                .sorted(Comparator.comparingDouble(shard -> seen.load(shard).shareOf(total)))
-                .limit(surplus)
-                .<Action>map(Action.RetireShard::new)
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
+        List<Action> actions = new ArrayList<>();
+        while (actions.size() < surplus && !removable.isEmpty()) {
+            Integer next = Collections.min(
+                    removable,
+                    Comparator.<Integer>comparingInt(shard -> -leads.count(leader.apply(shard)))
+                            .thenComparingDouble(shard -> seen.load(shard).shareOf(total)));
+            removable.remove(next);
+            leads.remove(leader.apply(next));
+            actions.add(new Action.RetireShard(next));
+        }
         return actions.isEmpty()
                 ? Decision.waiting(
                         surplus

@@ -30,14 +30,14 @@ final class Imbalances {
     void update(List<Integer> activeNow, long millis) {
         nowMillis = millis;
         if (!active.isEmpty() && !active.containsAll(activeNow)) {
-            activeNow.forEach(shard -> dueAt.put(shard, millis));
+            activeNow.forEach(this::markDue);
             stuck.keySet().removeAll(active);
         }
         active = activeNow;
         for (int shard : List.copyOf(
                 Maps.filterValues(stuck, one -> one.untilMillis() <= millis).keySet())) {
             stuck.remove(shard);
-            dueAt.put(shard, millis); // it has waited already
+            markDue(shard); // it has waited already
         }
         dueAt.keySet().retainAll(active);
     }
@@ -48,6 +48,10 @@ final class Imbalances {
         } else if (isClose || !isDue(shard)) {
             dueAt.remove(shard);
         }
+    }
+
+    void markDue(int shard) {
+        dueAt.put(shard, nowMillis);
     }
 
     boolean isDue(int shard) {

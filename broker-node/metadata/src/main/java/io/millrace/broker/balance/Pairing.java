@@ -98,10 +98,15 @@ final class Pairing {
     private void observe(int shard) {
         double distance = imbalances.isStuck(shard) ? 0 : Math.abs(share(shard) - mean);
         double slotDistance = Math.abs(slots(shard).size() - meanSlots);
-        imbalances.observe(
-                shard,
-                distance > FAR * Math.max(mean, MIN_SUM / active.size()) || slotDistance > Math.max(1, FAR * meanSlots),
-                distance <= CLOSE * mean && slotDistance < 1);
+        if (slotDistance > Math.max(1, FAR * meanSlots)) {
+            // This is no noise: an earlier leader of the metadata has not finished filling a new shard.
+            imbalances.markDue(shard);
+        } else {
+            imbalances.observe(
+                    shard,
+                    distance > FAR * Math.max(mean, MIN_SUM / active.size()),
+                    distance <= CLOSE * mean && slotDistance < 1);
+        }
     }
 
     private void evenLoad() {

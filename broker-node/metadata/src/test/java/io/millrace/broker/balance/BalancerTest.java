@@ -50,9 +50,8 @@ final class BalancerTest {
                 line -> System.out.printf(Locale.ROOT, "scale: %,d partitions: %s%n", partitions, line));
     }
 
-    /** With fewer than three new brokers, new shards have replicas on old brokers too, so more must be copied. */
     @ParameterizedTest
-    @ValueSource(ints = {6, 7, 12})
+    @ValueSource(ints = {4, 5, 6, 12})
     void growsToAFewBrokersAndBack(int brokers) {
         growAndShrink(brokers, 1_000, brokers, line -> {});
     }
@@ -71,9 +70,11 @@ final class BalancerTest {
         // The part of all bytes that the additional brokers have in an even distribution.
         double necessary = 3.0 * large.total().bytes() * (brokers - 3) / brokers;
         large.growTo(brokers);
-        report.accept(settle(large, brokers, necessary));
+        // With k < 3 new brokers, only k replicas of a new shard are on them. Filling the shards copies the necessary
+        // bytes, and the new brokers then still lack (3 - k) / 3 of their share, which they get as whole replicas.
+        report.accept(settle(large, brokers, necessary, 1.3 + Math.max(0, 6 - brokers) / 3.0));
         large.shrinkTo(3);
-        report.accept(settle(large, 3, necessary));
+        report.accept(settle(large, 3, necessary, 1.3));
 
         long start = BalancedCluster.cpuNanos();
         assertThat(large.candidates(large.image.servingShards().get(0), large.total(), 1))
@@ -88,7 +89,7 @@ final class BalancerTest {
                 listMillis));
     }
 
-    private static String settle(BalancedCluster large, int brokers, double necessaryBytes) {
+    private static String settle(BalancedCluster large, int brokers, double necessaryBytes, double maxCopied) {
         large.copiedBytes = 0;
         Duration time = large.runToRest();
         double copied = (double) large.copiedBytes / necessaryBytes;
@@ -96,7 +97,7 @@ final class BalancerTest {
         assertThat(loads)
                 .hasSize(2 * brokers)
                 .allSatisfy(load -> assertThat(load).isBetween(0.65, 1.35));
-        assertThat(copied).as("copied bytes, as a part of the necessary ones").isLessThanOrEqualTo(1.3);
+        assertThat(copied).as("copied bytes, as a part of the necessary ones").isLessThanOrEqualTo(maxCopied);
         assertThat(Set.copyOf(large.image.slots())).hasSize(2 * brokers);
         long metadataBytes = ImageParts.split(large.image, ClusterImage.EMPTY).stream()
                 .mapToLong(MetadataPart::getSerializedSize)
@@ -205,6 +206,36 @@ final class BalancerTest {
     }
 
     @Test
+    void movesNoReplicaToADiskThatIsTooSmall() {
+        cluster.createTopic(24, number -> BUSY);
+        cluster.growTo(4);
+        cluster.room.put(4, 8 * BUSY.bytes());
+        cluster.runToRest();
+        assertThat(cluster.actions).noneMatch(Action.Place.class::isInstance);
+        assertWaits("the disk of broker 4 would exceed");
+
+        cluster.room.put(4, 20 * BUSY.bytes());
+        cluster.runToRest();
+        assertThat(cluster.actions).anyMatch(Action.Place.class::isInstance);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 8, 9, 10})
+    void eachRemainingBrokerLeadsOneShard(int brokers) {
+        SplittableRandom random = new SplittableRandom(brokers);
+        cluster.createTopic(120, number -> new Load(random.nextDouble(1e6), 1 << 20, 1));
+        cluster.growTo(12);
+        cluster.runToRest();
+        cluster.shrinkTo(brokers);
+        cluster.runToRest();
+
+        assertThat(cluster.image.shards().tailMap(1).values())
+                .extracting(shard -> shard.replicas().get(0))
+                .hasSize(brokers)
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
     void doesNothingWhileItIsOff() {
         cluster.createTopic(18, BalancerTest::skewed);
         cluster.apply(BalanceChanges.setBalancing(cluster.image, false));
@@ -250,6 +281,20 @@ final class BalancerTest {
                 .containsExactly(1, 2, 3, 4, 5);
         assertWaits("Shard 5 cannot be removed");
         assertWaits("2 surplus shard(s) stay");
+    }
+
+    @Test
+    void aNewLeaderContinuesToFillANewShard() {
+        cluster.createTopic(240, number -> BUSY);
+        cluster.growTo(4);
+        cluster.runMinutes(4);
+        cluster.actions.clear();
+
+        cluster.changeLeader();
+        cluster.runMinutes(3);
+
+        assertThat(cluster.last.isWorking()).isTrue();
+        assertThat(cluster.actions).isNotEmpty().allMatch(Action.Begin.class::isInstance);
     }
 
     @Test
