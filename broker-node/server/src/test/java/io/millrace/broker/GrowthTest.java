@@ -1,9 +1,9 @@
 package io.millrace.broker;
 
-import io.millrace.broker.fixture.Reassigner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.host.DataDirectory;
@@ -128,7 +128,8 @@ final class GrowthTest {
         try (TestCluster cluster = TestCluster.start(directory, 1)) {
             TestBroker broker = cluster.broker(1);
             OpenShards shards = broker.broker.shards();
-            long ahead = shards.required(1).time().nowMillis() + Duration.ofHours(1).toMillis();
+            long ahead =
+                    shards.required(1).time().nowMillis() + Duration.ofHours(1).toMillis();
             shards.required(1).time().reached(ahead);
             broker.createTopic("flights", 1);
 

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The state of balancing as text for people. */
 public record BalanceReport(BalanceDescription balance) {
@@ -106,10 +105,17 @@ public record BalanceReport(BalanceDescription balance) {
 
     /** Returns what the balancer is doing, in one line. */
     String progress() {
-        return Stream.concat(
-                        balance.reassignments().stream().map(one -> route(one) + ": " + step(one)),
-                        balance.waits().stream())
-                .collect(Collectors.joining("; "));
+        return balance.reassignments().isEmpty()
+                ? String.join(" ", balance.waits())
+                : balance.reassignments().stream()
+                        .map(one -> route(one) + " (" + remainder(one) + "): " + step(one))
+                        .collect(Collectors.joining("; "));
+    }
+
+    private static String remainder(BalanceDescription.Reassignment one) {
+        return one.partitions() == 0
+                ? Figures.count(one.slots(), "slot")
+                : Figures.bytes(one.remainingBytes()) + " left";
     }
 
     private static String route(BalanceDescription.Reassignment one) {

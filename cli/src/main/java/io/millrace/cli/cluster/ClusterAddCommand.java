@@ -1,7 +1,10 @@
 package io.millrace.cli.cluster;
 
 import io.millrace.cli.command.ExitCode;
+import io.millrace.client.BalanceDescription;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.RetriableException;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -27,8 +30,13 @@ final class ClusterAddCommand extends ClusterChange {
 
     @Override
     protected Optional<String> furtherWork(MillraceClient client) {
-        return BalanceReport.query(client)
-                .filter(report -> report.balance().working())
-                .map(BalanceReport::progress);
+        try {
+            BalanceDescription balance = client.admin().balancing().describe();
+            return balance.working() ? Optional.of(new BalanceReport(balance).progress()) : Optional.empty();
+        } catch (RetriableException e) {
+            throw e; // the balancer may still be working
+        } catch (MillraceException e) {
+            return Optional.empty(); // the cluster has no balancer yet, or the user may not query it
+        }
     }
 }

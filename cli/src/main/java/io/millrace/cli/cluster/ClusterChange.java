@@ -56,8 +56,8 @@ abstract class ClusterChange extends ClientCommand {
         while (true) {
             String state;
             try {
+                Optional<String> further = furtherWork(client); // first, because its last step may move replicas
                 ClusterDescription cluster = client.admin().describeCluster();
-                Optional<String> further = furtherWork(client);
                 if (cluster.moves().isEmpty() && isWhole(cluster) && further.isEmpty()) {
                     print("done");
                     return ExitCode.OK;

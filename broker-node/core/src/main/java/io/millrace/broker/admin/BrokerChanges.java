@@ -98,7 +98,9 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
                             + ". Start more brokers first.");
         }
         ClusterImage image = metadata.scale().setReplication(replication);
-        return place(image, Spread.resized(image, replication, responding));
+        List<Move> placed = place(image, Spread.resized(image, replication, responding));
+        // The placement loop may have been first. An empty answer would suggest that the replicas exist already.
+        return placed.isEmpty() ? health.look().moves() : placed;
     }
 
     /**

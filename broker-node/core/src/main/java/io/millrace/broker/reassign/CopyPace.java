@@ -41,7 +41,8 @@ final class CopyPace {
         deficit = Math.max(0, deficit + 2 * appendedBytes - recordBytes);
         double demanded = (pauseNanos + tookNanos) / 1e9 * minBytesPerSecond;
         overdue = Longs.constrainToRange(Math.round(demanded + (double) (overdue - recordBytes)), 0, 2L * LARGE_BYTES);
-        pauseNanos = isBehind() || recordBytes < SMALL_BYTES / 4 ? 0 : Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * tookNanos);
+        pauseNanos =
+                isBehind() || recordBytes < SMALL_BYTES / 4 ? 0 : Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * tookNanos);
         return pauseNanos;
     }
 

@@ -2,11 +2,6 @@ package io.millrace.broker.balance;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import java.util.function.UnaryOperator;
-import java.util.Collections;
-import java.util.Objects;
-import java.util.HashMap;
-import java.util.Map;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -14,10 +9,15 @@ import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.placement.Spread;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -172,8 +172,10 @@ public final class Balancer {
         Set<Integer> pinned = pinned(image);
         Load total = seen.total();
         List<Integer> active = ShardCount.inState(image, ShardEntry.State.ACTIVE);
-        UnaryOperator<Integer> leader = shard -> Objects.requireNonNull(image.shards().get(shard)).replicas().get(0);
-        Multiset<Integer> leads = HashMultiset.create(active.stream().map(leader).toList());
+        UnaryOperator<Integer> leader = shard ->
+                Objects.requireNonNull(image.shards().get(shard)).replicas().get(0);
+        Multiset<Integer> leads =
+                HashMultiset.create(active.stream().map(leader).toList());
         List<Integer> removable = active.stream()
                 .filter(shard -> !pinned.contains(shard)
                         && !imbalances.isStuck(shard)

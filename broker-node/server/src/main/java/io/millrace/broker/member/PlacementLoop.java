@@ -226,7 +226,8 @@ final class PlacementLoop {
                     .setTimeMillis(activate.timeMillis())
                     .setMetadataVersion(current.version())
                     .build();
-            brokers.callBroker(activate.leader(), PeerServiceGrpc.getOpenReplicaMethod(), request, after(SET_TIME_NANOS));
+            brokers.callBroker(
+                    activate.leader(), PeerServiceGrpc.getOpenReplicaMethod(), request, after(SET_TIME_NANOS));
             metadata.scale().activateShard(step.shard());
         } else if (step instanceof Step.UpdateAddress update) {
             ReplicaSeat leader =

@@ -1,7 +1,5 @@
 package io.millrace.broker.member;
 
-import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.shard.Shard;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.copy.ReplicaCopies;
 import io.millrace.broker.leader.PeerHandlers;
@@ -24,6 +22,8 @@ import io.millrace.internal.v1.OpenReplicaResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.RaftVoter;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.ShardCommand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -19,7 +19,8 @@ final class GrowthGoldenTest {
 
     @Test
     void aSeedWithStandaloneData() throws IOException {
-        Member member = MemberCodec.decode(io.millrace.internal.v1.Member.parseFrom(bytes("0801 1007 1a0161 2001 2802 3003 6801")));
+        Member member = MemberCodec.decode(
+                io.millrace.internal.v1.Member.parseFrom(bytes("0801 1007 1a0161 2001 2802 3003 6801")));
 
         assertThat(member.hasData()).isTrue();
         assertThat(MemberCodec.encode(member).toByteArray()).endsWith(bytes("6801"));
@@ -35,8 +36,11 @@ final class GrowthGoldenTest {
 
     @Test
     void theStepsOfReplicaPlacement() throws IOException {
-        assertThat(OpenReplicaRequest.parseFrom(bytes("0804 2001")).getBootstrap()).isTrue();
-        assertThat(OpenReplicaRequest.parseFrom(bytes("0804 28e807")).getTimeMillis()).isEqualTo(1_000);
-        assertThat(ChangeMembersRequest.parseFrom(bytes("0804 2001")).getPurge()).isTrue();
+        assertThat(OpenReplicaRequest.parseFrom(bytes("0804 2001")).getBootstrap())
+                .isTrue();
+        assertThat(OpenReplicaRequest.parseFrom(bytes("0804 28e807")).getTimeMillis())
+                .isEqualTo(1_000);
+        assertThat(ChangeMembersRequest.parseFrom(bytes("0804 2001")).getPurge())
+                .isTrue();
     }
 }
