@@ -188,3 +188,12 @@ groups:
           summary: 'A reassignment on {{ $labels.instance }} cannot complete its cutover.'
           description: 'Its partitions, groups and transactional IDs are unavailable.'
           runbook: docs/operate/runbook.md#millracereassignmentfenced
+      - alert: MillraceNamespaceFillsUp
+        expr: 'max by (job, name) (millrace_quota_used{quota="stored-bytes"} / (millrace_quota_limit > 0)) >= 0.9'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Namespace {{ $labels.name }} uses {{ $value | humanizePercentage }} of its storage quota.'
+          description: 'At the limit, its writes are refused.'
+          runbook: docs/operate/runbook.md#millracenamespacefillsup

@@ -24,6 +24,7 @@ import io.millrace.cli.exchange.ExchangeCommand;
 import io.millrace.cli.group.GroupCommand;
 import io.millrace.cli.namespace.NamespaceCommand;
 import io.millrace.cli.queue.QueueCommand;
+import io.millrace.cli.quota.QuotaCommand;
 import io.millrace.cli.record.ConsumeCommand;
 import io.millrace.cli.record.ProduceCommand;
 import io.millrace.cli.record.TailCommand;
@@ -58,6 +59,7 @@ import picocli.CommandLine.Spec;
             ConnectionCommand.class,
             DefinitionsCommand.class,
             NamespaceCommand.class,
+            QuotaCommand.class,
             ClusterCommand.class,
             ClusterStatusCommand.class,
             VerifyCommand.class,

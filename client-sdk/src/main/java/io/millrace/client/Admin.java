@@ -380,6 +380,11 @@ public final class Admin {
         return new Balancing(brokers);
     }
 
+    /** Returns the calls that limit what namespaces and users consume. */
+    public Quotas quotas() {
+        return new Quotas(brokers);
+    }
+
     /** Looks up the offset of {@code place} in each partition. */
     public Map<TopicPartition, FoundOffset> offsets(Collection<TopicPartition> partitions, StartAt place) {
         try {

@@ -69,6 +69,7 @@ final class Failures {
                     DIFFERENT_SHARDS,
                     NOT_AUTHORIZED,
                     UNAUTHENTICATED,
+                    QUOTA_EXCEEDED,
                     GROUP_HAS_MEMBERS,
                     UNKNOWN_QUEUE,
                     UNKNOWN_EXCHANGE,

@@ -38,6 +38,7 @@ public enum ErrorCode {
             22, Retry.NEVER, "An atomic request spans several shards; the error lists the partitions by shard."),
     NOT_AUTHORIZED(23, Retry.NEVER, "No ACL rule allows the operation; the error contains the missing permission."),
     UNAUTHENTICATED(24, Retry.NEVER, "The credentials are missing or invalid."),
+    QUOTA_EXCEEDED(25, Retry.NEVER, "The namespace has reached its quota of stored bytes or partitions."),
     UNKNOWN_NAMESPACE(26, Retry.NEVER, "The namespace does not exist, or the user has no permissions in it."),
     NAMESPACE_ALREADY_EXISTS(27, Retry.NEVER, "The namespace already exists."),
     NAMESPACE_NOT_EMPTY(28, Retry.NEVER, "The namespace still contains topics, groups or users. Delete them first."),

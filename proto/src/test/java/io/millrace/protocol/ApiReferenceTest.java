@@ -25,6 +25,7 @@ final class ApiReferenceTest {
             "broker",
             "balance",
             "namespace",
+            "quota",
             "access",
             "common"
         }) {

@@ -16,6 +16,7 @@ import io.millrace.internal.v1.MeasuredLoad;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.OnBehalf;
 import io.millrace.internal.v1.QueueCommand;
+import io.millrace.internal.v1.QuotaRow;
 import io.millrace.internal.v1.ReplyConsumer;
 import io.millrace.internal.v1.StatusRequest;
 import io.millrace.v1.ClaimRequest;
@@ -27,6 +28,7 @@ import io.millrace.v1.FetchResult;
 import io.millrace.v1.InitTransactionsRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
+import io.millrace.v1.QuotaStatus;
 import io.millrace.v1.ShardBalance;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.WorkRequest;
@@ -64,6 +66,8 @@ class DescriptorTest {
                         LayoutCommand.getDescriptor(),
                         MeasuredLoad.getDescriptor(),
                         ShardBalance.getDescriptor(),
+                        QuotaRow.getDescriptor(),
+                        QuotaStatus.getDescriptor(),
                         StatusRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),

@@ -18,6 +18,7 @@ import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.call.ClientLink;
+import io.millrace.kafka.api.call.ClientThrottles;
 import io.millrace.kafka.api.call.LastTransaction;
 import io.millrace.kafka.api.call.SeenGaps;
 import io.millrace.kafka.api.call.UnstoredBatches;
@@ -108,6 +109,8 @@ final class ClusterView implements Routes, ClusterHealth {
                 new SeenGaps(),
                 new LastTransaction(),
                 new ClientLink(new ConnectedClient(), new CompletableFuture<>(), reason -> {}),
+                ClientThrottles.NONE,
+                false,
                 ForkJoinPool.commonPool(),
                 new ArrayDeque<>());
         return response.cast(api.handler().answer(request, call).get(30, TimeUnit.SECONDS));

@@ -118,6 +118,7 @@ final class RightsTest {
         all.put(46, "{topics: [{name: 'NAME', partitionIndexes: [0]}]}");
         all.put(47, "{groupId: 'NAME', topics: [{name: 'NAME', partitions: [{partitionIndex: 0}]}]}");
         all.put(48, "{}");
+        all.put(49, "{entries: [{entity: [{entityType: 'user', entityName: 'NAME'}]}]}");
         all.put(50, "{users: [{name: 'NAME'}]}");
         all.put(51, "{deletions: [{name: 'NAME', mechanism: 1}]}");
         all.put(61, "{topics: [{name: 'NAME', partitionIndexes: [0]}]}");

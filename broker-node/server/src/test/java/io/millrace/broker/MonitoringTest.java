@@ -9,6 +9,9 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
+import io.millrace.broker.metadata.quota.QuotaEntity;
+import io.millrace.broker.metadata.quota.QuotaKind;
+import io.millrace.broker.name.Namespace;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
@@ -25,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -74,6 +78,11 @@ class MonitoringTest {
                         .setTopic("letters")
                         .setFromStart(true)
                         .build());
+        broker.broker
+                .core()
+                .metadata()
+                .changeQuotas(
+                        Map.of(QuotaEntity.of(Namespace.DEFAULT).key(QuotaKind.PARTITIONS), OptionalLong.of(1_000)));
         broker.createTopic("drafts", 1);
         var unusedIdle = QueueServiceGrpc.newBlockingStub(broker.channel())
                 .createQueue(CreateQueueRequest.newBuilder()

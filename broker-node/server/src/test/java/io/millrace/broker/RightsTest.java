@@ -69,6 +69,7 @@ final class RightsTest {
             "ListGroups",
             "ListQueues",
             "ListNamespaces",
+            "ListQuotas",
             "ListTransactions",
             "Login",
             "Logout",
@@ -136,6 +137,7 @@ final class RightsTest {
         all.put("AbortTransaction", "{transactional_id: 'NAME'}");
         all.put("CreateNamespace", "{name: 'NAME'}");
         all.put("DeleteNamespace", "{name: 'NAME'}");
+        all.put("AlterQuotas", "{entity: {type: 'USER', name: 'NAME'}, unset: ['BYTES_IN']}");
         all.put("CreateUser", "{name: 'NAME'}");
         all.put("AlterUser", "{name: 'NAME', administrator: true}");
         all.put("DeleteUser", "{name: 'NAME'}");

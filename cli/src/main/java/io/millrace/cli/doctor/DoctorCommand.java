@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
         name = "doctor",
         header = "Check this machine and the cluster for problems, and suggest fixes.",
         description = "Checks the Java version, the open file limit, the ports, free disk space, fsync"
-                + " latency, the local broker's certificates and the cluster's security settings. Also"
+                + " latency, the local broker's certificates, the cluster's security and storage quotas. Also"
                 + " checks the version and clock of each broker, and whether its gRPC and Kafka addresses"
                 + " are reachable from this machine.",
         footer = {
@@ -105,9 +105,11 @@ public final class DoctorCommand extends TerminalCommand {
         ConnectionOptions.Target target = connection.target(terminal);
         ClusterDescription cluster;
         Optional<BalanceReport> balance;
+        List<Finding> quotas;
         try (MillraceClient client = connection.open(terminal, PATIENCE)) {
             cluster = client.admin().describeCluster();
             balance = BalanceReport.query(client);
+            quotas = StorageQuotas.look(client);
         } catch (MillraceException e) {
             // Without configured brokers there may be no cluster yet: only a warning.
             return List.of(new Finding(
@@ -131,6 +133,7 @@ public final class DoctorCommand extends TerminalCommand {
         balance.filter(report -> !report.exclusions().isEmpty())
                 .map(DoctorCommand::exclusions)
                 .ifPresent(findings::add);
+        findings.addAll(quotas);
         cluster.problems()
                 .forEach(problem -> findings.add(
                         new Finding("cluster", Verdict.BAD, problem, "Run 'millrace cluster status' for details.")));

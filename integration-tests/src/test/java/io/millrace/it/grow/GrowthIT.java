@@ -227,6 +227,7 @@ final class GrowthIT {
                         "cluster replication 5",
                         "cluster balance off",
                         "cluster balance on",
+                        "quota set namespace default --bytes-in 1MB",
                         "topic move load --to-shard 1",
                         "topic alter load --balance on",
                         "topic alter --all --balance on",

@@ -19,7 +19,10 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.admission.Grant;
+import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.queue.worker.SendWindow;
+import io.millrace.broker.quota.Tenant;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.fields.ContentProperties;
@@ -59,11 +62,12 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
         services.publisher().checkStorable(message.body().length);
         AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
         exchanges.checkPublish(message.exchange());
+        byte[] properties = ContentProperties.encode(message.properties());
         Envelope envelope = Envelope.published(
                 exchanges,
                 message.exchange(),
                 message.routingKey(),
-                ContentProperties.encode(message.properties()),
+                properties,
                 AmqpLogins.shownUser(caller.user()),
                 queues -> Rights.check(caller, Rights.ofRoutes(queues)));
         if (envelope.wantsDirectReply()) {
@@ -79,6 +83,9 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
                     "",
                     "The message was not published, because a disk is full. Try again when there is space.");
         }
+        Tenant tenant = services.admission().tenant(caller);
+        tenant.requireStorage();
+        charge(tenant.newWriteThrottle(), (long) properties.length + message.body().length, QuotaKind.BYTES_IN);
         Grant memory = calls.admit(caller, services.publisher().lane(), envelope.bytes() + message.body().length);
         CompletableFuture<Boolean> stored = new CompletableFuture<>();
         services.publisher().publish(envelope, message.body(), fault -> {
@@ -118,7 +125,23 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
         return caller.may(Operation.DESCRIBE, to.isQueue() ? Resource.queue(to.name()) : Resource.topic(to.name()));
     }
 
+    /** Fails instead of waiting, because the thread of the call is shared with other tenants. */
+    private static void charge(Throttle throttle, long bytes, QuotaKind kind) {
+        if (!throttle.tryAcquire(bytes)) {
+            throttle.release();
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    "",
+                    "The user or the namespace has used up its " + kind.word() + " quota. Try again later.");
+        }
+        throttle.charge(bytes);
+    }
+
     List<MessageRequest.Result> get(Caller caller, MessageRequest request) {
+        charge(
+                services.admission().tenant(caller).newReadThrottle(),
+                1,
+                QuotaKind.BYTES_OUT); // the queue charges the messages
         SendWindow window = new SendWindow(services.admission(), caller, why -> {}); // waits for no socket
         try {
             return calls

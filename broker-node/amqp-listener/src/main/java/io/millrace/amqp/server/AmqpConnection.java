@@ -15,6 +15,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.net.ClientSocket;
 import io.millrace.broker.net.ConnectedClient;
 import io.millrace.broker.queue.worker.SendWindow;
+import io.millrace.broker.quota.Tenant;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -76,10 +77,11 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private int channelErrors;
     private boolean isGreeted;
     private boolean isBlocked;
-    private boolean isHeldByDisk;
+    private boolean isHeldByBlock;
     private boolean isRunning;
     private boolean isClosing;
     private Caller caller = Caller.UNKNOWN;
+    private PublishQuota publishQuota = new PublishQuota(this, Tenant.EXEMPT);
 
     /** Null until the first channel needs them: they are charged to the user. */
     private @Nullable Windows windows;
@@ -296,13 +298,14 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
                         TimeUnit.MILLISECONDS);
     }
 
-    // ---- full disk
+    // ---- blocked publishers
 
-    /** Receives nothing while a disk is full. Called for each message that the client begins. */
-    void holdWhileBlocked() {
+    /** Receives nothing while a disk is full or a quota is exceeded. Called for each message that the client begins. */
+    void holdWhileBlocked(long messageBytes) {
+        publishQuota.admit(messageBytes);
         notifyIfBlocked();
-        if (isBlocked && !isHeldByDisk) {
-            isHeldByDisk = true;
+        if (isBlocked && !isHeldByBlock) {
+            isHeldByBlock = true;
             hold();
         }
     }
@@ -315,13 +318,18 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     }
 
     void notifyIfBlocked() {
-        if (services.publisher().isBlocked() && !isBlocked) {
+        String reason = blockReason();
+        if (reason != null && !isBlocked) {
             isBlocked = true;
             if (handshake.takesBlocks()) {
-                send(0, ServerMethod.blocked("low on disk"));
+                send(0, ServerMethod.blocked(reason));
             }
             lookLater();
         }
+    }
+
+    private @Nullable String blockReason() {
+        return services.publisher().isBlocked() ? "low on disk" : publishQuota.blockReason();
     }
 
     private void lookLater() {
@@ -329,7 +337,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void lookForSpace() {
-        if (services.publisher().isBlocked() && socket.isActive()) {
+        if (blockReason() != null && socket.isActive()) {
             lookLater();
             return;
         }
@@ -337,8 +345,8 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         if (handshake.takesBlocks()) {
             send(0, ServerMethod.unblocked());
         }
-        if (isHeldByDisk) {
-            isHeldByDisk = false;
+        if (isHeldByBlock) {
+            isHeldByBlock = false;
             release();
         }
     }
@@ -503,6 +511,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         try {
             caller = services.namespaces().enter(caller, Namespace.ofVhost(vhost));
             client.actsAs(caller);
+            publishQuota = new PublishQuota(this, services.admission().tenant(caller));
         } catch (FaultException e) {
             throw e.fault().code() == ErrorCode.SHARD_UNAVAILABLE
                     ? new AmqpException(ReplyCode.CONNECTION_FORCED, e.fault().message())
@@ -626,6 +635,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         isClosing = true;
         inbox.discard();
         keepAlive.close();
+        publishQuota.close();
         var ignored = endChannels().whenComplete((done, failure) -> ended.complete(true));
         List.copyOf(channels.keySet()).forEach(this::forget);
         outbox.flush();

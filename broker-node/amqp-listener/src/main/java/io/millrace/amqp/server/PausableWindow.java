@@ -3,6 +3,7 @@ package io.millrace.amqp.server;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.Reservation;
+import io.millrace.broker.quota.Tenant;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -40,6 +41,11 @@ final class PausableWindow implements DeliveryWindow {
             deferred.clear();
         }
         due.forEach(Deferred::request);
+    }
+
+    @Override
+    public Tenant tenant() {
+        return window.tenant();
     }
 
     @Override

@@ -143,7 +143,7 @@ final class Publishes {
         inbox.arrived(assembly.arrivedBytes());
         inbox.checkInterleaved();
         services.publisher().checkStorable(assembly.bodyBytes());
-        connection.holdWhileBlocked();
+        connection.holdWhileBlocked(assembly.expectedBytes());
         publishIfComplete();
     }
 

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import java.util.ArrayList;
@@ -68,7 +69,8 @@ final class SimulatedCluster {
                 formats,
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
-                Layout.INITIAL);
+                Layout.INITIAL,
+                QuotaSet.EMPTY);
     }
 
     ClusterImage image() {

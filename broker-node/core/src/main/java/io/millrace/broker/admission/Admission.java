@@ -1,6 +1,9 @@
 package io.millrace.broker.admission;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.metadata.quota.QuotaEntity;
+import io.millrace.broker.quota.QuotaManager;
+import io.millrace.broker.quota.Tenant;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
@@ -24,6 +27,7 @@ import org.slf4j.LoggerFactory;
  *       it: see {@link Upload} and {@link Grant#awaitClient}.
  *   <li>No caller may wait for a grant while it holds another one of the same lane, unless that one is released
  *       without its help.
+ *   <li>Before it takes memory for records, a client waits for the quotas of its {@link #tenant}.
  * </ul>
  */
 public final class Admission {
@@ -40,6 +44,12 @@ public final class Admission {
 
     private final Map<Lane, Account> accounts = new EnumMap<>(Lane.class);
     private final LongAdder disconnects = new LongAdder();
+    private final QuotaManager quotas;
+
+    /** Creates an admission without quotas. */
+    public Admission(long bytesInFlight, long queueBytes, Duration stallTime) {
+        this(bytesInFlight, queueBytes, stallTime, QuotaManager.NONE);
+    }
 
     /**
      * @param bytesInFlight for complete requests and for responses, half each. Incomplete requests get as much as
@@ -47,7 +57,8 @@ public final class Admission {
      * @param queueBytes for the records that queues load and for their deliveries, half each
      * @param stallTime for which a client may keep memory that others wait for
      */
-    public Admission(long bytesInFlight, long queueBytes, Duration stallTime) {
+    public Admission(long bytesInFlight, long queueBytes, Duration stallTime, QuotaManager quotas) {
+        this.quotas = quotas;
         // Only these two lanes take turns: a holder of another one may have to wait for them.
         HugeGrants shared = new HugeGrants();
         for (Lane lane : Lane.values()) {
@@ -63,6 +74,11 @@ public final class Admission {
                             stallTime,
                             lane == Lane.APPEND || lane == Lane.READ ? shared : new HugeGrants()));
         }
+    }
+
+    /** Returns the quotas of a caller. */
+    public Tenant tenant(Caller caller) {
+        return new Tenant(quotas, QuotaEntity.ofUser(caller.user()), QuotaEntity.of(caller.namespace()));
     }
 
     /**
@@ -116,8 +132,12 @@ public final class Admission {
         return new Upload(grant, announcedBytes, disconnect);
     }
 
-    /** Disconnects the clients that have kept memory for too long. To be called with a delay of {@link #TICK}. */
+    /**
+     * Resumes throttled clients, and disconnects those that have kept memory for too long. To be called with a delay of
+     * {@link #TICK}.
+     */
     public void tick() {
+        quotas.tick();
         for (Account account : accounts.values()) {
             for (Runnable disconnect : account.tick()) {
                 disconnects.increment();

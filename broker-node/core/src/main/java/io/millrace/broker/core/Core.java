@@ -18,6 +18,7 @@ import io.millrace.broker.produce.Appends;
 import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.queue.admin.QueueCore;
+import io.millrace.broker.quota.QuotaAdmin;
 import io.millrace.broker.transaction.NativeTransactions;
 import io.millrace.broker.transaction.TransactionCoordinator;
 import io.millrace.broker.verify.Verification;
@@ -39,6 +40,7 @@ public record Core(
         TransactionCoordinator transactions,
         NativeTransactions nativeTransactions,
         Admission admission,
+        QuotaAdmin quotas,
         Verification verification,
         Erasures erasures,
         Management management,

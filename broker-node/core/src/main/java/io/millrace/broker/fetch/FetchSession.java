@@ -1,5 +1,6 @@
 package io.millrace.broker.fetch;
 
+import com.google.common.primitives.Longs;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
@@ -229,17 +230,33 @@ public final class FetchSession {
         long bytes = 0;
         for (FetchQuery.Part part : query.parts()) {
             try {
-                PartitionStatus status = statuses.apply(part, place(part));
-                long records = query.isolation().end(status) - part.offset();
-                if (records > 0) {
-                    long perRecord = status.records() == 0 ? 1 : Math.max(1, status.bytes() / status.records());
-                    bytes += records * perRecord;
-                }
+                bytes += bytesAfter(part, statuses.apply(part, place(part)));
             } catch (FaultException e) {
                 return true;
             }
         }
         return bytes > 0 && bytes >= query.minBytes();
+    }
+
+    private long bytesAfter(FetchQuery.Part part, PartitionStatus status) {
+        long perRecord = status.records() == 0 ? 1 : Math.max(1, status.bytes() / status.records());
+        return Math.max(0, query.isolation().end(status) - part.offset()) * perRecord;
+    }
+
+    /** Estimates the size of the records that a read would return now; 0: there are none. */
+    public long availableBytes() {
+        return Math.min(
+                query.maxBytes(),
+                query.parts().stream().mapToLong(this::availableBytes).sum());
+    }
+
+    private long availableBytes(FetchQuery.Part part) {
+        try {
+            // The product overflows for an offset far below 0.
+            return Longs.constrainToRange(bytesAfter(part, storedStatus(place(part))), 0, part.maxBytes());
+        } catch (FaultException e) {
+            return 0; // the read returns the fault
+        }
     }
 
     /**

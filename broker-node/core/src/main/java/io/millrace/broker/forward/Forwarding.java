@@ -65,6 +65,10 @@ public final class Forwarding implements AutoCloseable {
     public static final Metadata.Key<String> RELAYED =
             Metadata.Key.of("millrace-relayed", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** Present on all calls that a broker makes for a client. That broker has applied the client's quotas. */
+    public static final Metadata.Key<String> CHARGED =
+            Metadata.Key.of("millrace-charged", Metadata.ASCII_STRING_MARSHALLER);
+
     /** Maximum number of bytes of one call that the network may deliver before they are requested. */
     private static final int WINDOW_BYTES = 256 << 10;
 
@@ -114,10 +118,13 @@ public final class Forwarding implements AutoCloseable {
     private static ChannelPool channels(Partitions partitions, PeerTls tls) {
         // A stored batch may exceed the current limits of this broker.
         int maxMessageBytes = BrokerConfig.Limits.LARGEST_BATCH_BYTES + MESSAGE_OVERHEAD_BYTES;
+        Metadata charged = new Metadata();
+        charged.put(CHARGED, "true");
         return new ChannelPool(
                 broker -> address(partitions, broker),
                 tls,
                 channel -> channel.directExecutor()
+                        .intercept(MetadataUtils.newAttachHeadersInterceptor(charged))
                         .disableRetry()
                         .flowControlWindow(WINDOW_BYTES)
                         .maxInboundMessageSize(maxMessageBytes)

@@ -46,6 +46,9 @@ public interface Reading {
     /** Returns the size of the answers that other brokers have ready, once the reading is readable. */
     int remoteBytes();
 
+    /** Estimates the size of the whole answer, once the reading is readable. */
+    long availableBytes();
+
     /**
      * Releases resources at other brokers until the next read. Called when the reading is readable, but has to wait for
      * its turn.

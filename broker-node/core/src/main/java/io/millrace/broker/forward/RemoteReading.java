@@ -100,6 +100,11 @@ final class RemoteReading implements Reading {
     }
 
     @Override
+    public long availableBytes() {
+        return announcedBytes;
+    }
+
+    @Override
     public void rest() {
         Attempt attempt;
         synchronized (lock) {

@@ -158,6 +158,11 @@ final class SplitReading implements Reading {
     }
 
     @Override
+    public long availableBytes() {
+        return now().stream().mapToLong(Reading::availableBytes).sum();
+    }
+
+    @Override
     public void rest() {
         now().forEach(Reading::rest);
     }

@@ -91,6 +91,7 @@ final class WorkRelay implements QueueDispatch.Session {
                         .setQueue(queue)
                         .setSessionId(IdBytes.of(id))
                         .setReserves(true)
+                        .setQuotaUser(listener.tenant().user().name())
                         .setPolling(options.isPolling())
                         .setListener(options.isListener())
                         .setPriority(options.priority())

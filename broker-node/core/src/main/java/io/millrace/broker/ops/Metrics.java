@@ -20,9 +20,14 @@ import io.millrace.replication.ShardListener;
 import io.millrace.replication.shard.Shard;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
@@ -78,6 +83,28 @@ public final class Metrics implements AutoCloseable {
                         .<MultiGauge.Row<?>>map(one -> MultiGauge.Row.of(labels(one), one.value()))
                         .toList(),
                 true);
+    }
+
+    /** As {@link #gauges}, for values that only rise. One thread passes the lists. */
+    public Consumer<List<Labelled>> counters(String name, String description) {
+        Map<Tags, Double> values = new ConcurrentHashMap<>();
+        Map<Tags, Meter> meters = new HashMap<>();
+        return all -> {
+            Set<Tags> gone = new HashSet<>(meters.keySet());
+            for (Labelled one : all) {
+                Tags tags = labels(one);
+                gone.remove(tags);
+                values.put(tags, one.value());
+                meters.computeIfAbsent(
+                        tags,
+                        same -> FunctionCounter.builder(name, registry, any -> values.getOrDefault(tags, 0.0))
+                                .description(description)
+                                .tags(tags)
+                                .register(registry));
+            }
+            gone.forEach(tags -> registry.remove(Objects.requireNonNull(meters.remove(tags))));
+            values.keySet().removeAll(gone);
+        };
     }
 
     private static Tags labels(Labelled one) {

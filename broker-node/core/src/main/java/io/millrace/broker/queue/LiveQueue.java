@@ -593,7 +593,7 @@ final class LiveQueue {
         feeds.values().forEach(PartitionFeed::close);
         feeds.clear();
         List.copyOf(listeners.keySet()).forEach(this::closeListener);
-        workers.all().forEach(worker -> worker.memory().release());
+        workers.all().forEach(worker -> worker.memory().close());
         workers.clear();
     }
 }

@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
@@ -272,7 +273,8 @@ final class FetchSessionTest {
                 Formats.FIRST,
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
-                Layout.INITIAL);
+                Layout.INITIAL,
+                QuotaSet.EMPTY);
     }
 
     private static long deadline() {

@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
+import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
@@ -138,7 +139,8 @@ final class OneShard implements AutoCloseable {
                 formed.formats(),
                 formed.access(),
                 formed.namespaces(),
-                formed.layout());
+                formed.layout(),
+                QuotaSet.EMPTY);
     }
 
     @Override

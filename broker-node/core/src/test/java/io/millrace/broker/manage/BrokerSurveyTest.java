@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.quota.QuotaSet;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,7 @@ class BrokerSurveyTest {
                 empty.formats(),
                 empty.access(),
                 empty.namespaces(),
-                empty.layout());
+                empty.layout(),
+                QuotaSet.EMPTY);
     }
 }

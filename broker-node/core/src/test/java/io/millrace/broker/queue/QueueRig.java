@@ -17,6 +17,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
@@ -181,7 +182,8 @@ final class QueueRig implements AutoCloseable {
                 Formats.NEWEST,
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
-                Layout.INITIAL);
+                Layout.INITIAL,
+                QuotaSet.EMPTY);
     }
 
     private long nanos() {

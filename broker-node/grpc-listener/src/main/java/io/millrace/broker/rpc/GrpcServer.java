@@ -20,6 +20,7 @@ import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
 import io.millrace.broker.rpc.admin.BalanceService;
 import io.millrace.broker.rpc.admin.NamespaceService;
+import io.millrace.broker.rpc.admin.QuotaService;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.CallSockets;
 import io.millrace.broker.rpc.call.Callers;
@@ -109,6 +110,7 @@ public final class GrpcServer {
         Callers callers = new Callers(
                 core.logins(),
                 core.namespaces(),
+                core.admission(),
                 shown -> isMember(core.metadata().image().brokers().get(shown.broker()), shown),
                 errors,
                 core.unready(),
@@ -145,6 +147,7 @@ public final class GrpcServer {
                 .addService(new FetchService(core, settings, errors, deadlines, gate, positions::claim))
                 .addService(new AdminService(core, settings, errors, deadlines, gate))
                 .addService(new BalanceService(settings.balanceAdmin(), errors))
+                .addService(new QuotaService(core.quotas(), errors))
                 .addService(positions)
                 .addService(groups)
                 .addService(new TransactionService(core, settings, transactions, errors, deadlines))

@@ -9,6 +9,7 @@ import io.millrace.broker.fetch.FetchResult;
 import io.millrace.broker.fetch.FetchSession;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
@@ -96,7 +97,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                 all.stream().filter(wanted -> wanted.error() == KafkaError.NONE).toList();
         List<Wanted> read = limited(valid);
         boolean hasError = valid.size() < all.size();
-        int maxBytes = bounded(request.maxBytes());
+        int maxBytes = call.throttles().reads().readBytes(bounded(request.maxBytes()));
         FetchQuery query = new FetchQuery(
                 read.stream().map(this::part).toList(),
                 Math.max(1, Math.min(request.minBytes(), maxBytes)),
@@ -106,9 +107,31 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                         : TimeUnit.MILLISECONDS.toNanos(Math.min(
                                 request.maxWaitMs(), core.requestTimeout().toMillis())),
                 KafkaRecords.isolation(request.isolationLevel()));
+        long deadlineNanos = core.nanos().getAsLong() + query.waitNanos();
         return waited(call, query)
-                .thenCompose(session ->
-                        read(call, session, maxBytes, result -> response(call, all, read, result, maxBytes)));
+                .thenCompose(session -> readInTurn(
+                        call, session, maxBytes, deadlineNanos, result -> response(call, all, read, result, maxBytes)));
+    }
+
+    /** Reads when the quota allows it. At the deadline the response has no partitions, as that of a throttling Kafka broker. */
+    private CompletableFuture<FetchResponseData> readInTurn(
+            Call call,
+            FetchSession session,
+            int maxBytes,
+            long deadlineNanos,
+            Function<FetchResult, FetchResponseData> respond) {
+        Throttle throttle = call.throttles().reads();
+        long bytes = throttle.isLimited() ? session.availableBytes() : 0;
+        if (throttle.tryAcquire(bytes)) {
+            return read(call, session, maxBytes, respond);
+        }
+        return throttle.acquireWithin(bytes, deadlineNanos - core.nanos().getAsLong())
+                .thenComposeAsync(
+                        hasTurn -> hasTurn
+                                ? read(call, session, maxBytes, respond)
+                                : CompletableFuture.completedFuture(
+                                        new FetchResponseData().setThrottleTimeMs(Math.max(1, throttle.delayMillis()))),
+                        core.reads());
     }
 
     /** Returns the partitions that one fetch reads. Of too many, each fetch reads other ones. */
@@ -189,7 +212,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         // By identity: the hash code of a topic includes all its partitions.
         IdentityHashMap<Wanted, FetchAnswer> answers = new IdentityHashMap<>();
         result.answers().forEach(answer -> answers.put(read.get(answer.part()), answer));
-        FetchResponseData response = new FetchResponseData();
+        Throttle throttle = call.throttles().reads();
+        throttle.charge(result.bytes());
+        FetchResponseData response = new FetchResponseData().setThrottleTimeMs(throttle.delayMillis());
         IdentityHashMap<FetchTopic, FetchableTopicResponse> topics = new IdentityHashMap<>();
         for (Wanted wanted : all) {
             FetchableTopicResponse topic = topics.computeIfAbsent(wanted.topic(), from -> {

@@ -194,6 +194,7 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
             // Clients ask again after this error, also if the creation has timed out.
             case TOPIC_NOT_READY, SHARD_UNAVAILABLE, DEADLINE_EXCEEDED, UNKNOWN_OUTCOME ->
                 KafkaError.LEADER_NOT_AVAILABLE;
+            case QUOTA_EXCEEDED -> KafkaError.POLICY_VIOLATION;
             default -> ErrorTable.code(error, ErrorTable.Family.READ, false);
         };
     }

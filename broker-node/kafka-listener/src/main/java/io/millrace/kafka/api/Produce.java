@@ -147,6 +147,13 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                         failed(data.index(), KafkaError.UNSUPPORTED_COMPRESSION_TYPE, null));
             }
             Place place = core.core().partitions().placeToWrite(call.caller(), id, name, data.index());
+            call.throttles().tenant().requireStorage();
+            if (call.isOverQuota()) {
+                return CompletableFuture.completedFuture(failed(
+                        data.index(),
+                        KafkaError.REQUEST_TIMED_OUT,
+                        "The batch was not stored: it waited too long for the bytes-in quota. Send it again."));
+            }
             int maxBytes = TopicSettings.maxMessageBytes(place.topic());
             if (batch.remaining() > maxBytes) {
                 return CompletableFuture.completedFuture(failed(
@@ -229,7 +236,8 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
     }
 
     private ProduceResponseData response(List<Part> parts, Call call) {
-        ProduceResponseData response = new ProduceResponseData();
+        ProduceResponseData response = new ProduceResponseData()
+                .setThrottleTimeMs(call.throttles().writes().delayMillis());
         // By identity: the hash code of a topic includes all its batches.
         IdentityHashMap<TopicProduceData, TopicProduceResponse> topics = new IdentityHashMap<>();
         for (Part part : parts) {

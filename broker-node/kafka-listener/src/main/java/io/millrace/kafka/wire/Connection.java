@@ -32,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -67,6 +68,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final Limits limits;
     private final ConnectionLogin login;
     private final FrameReceiver frames;
+    private final QuotaGate quota;
     private final UnstoredBatches unstored;
     private final Exchange.Context context;
     private final ClientLink link;
@@ -102,6 +104,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.link = new ClientLink(client, new CompletableFuture<>(), this::disconnect);
         this.frames = new FrameReceiver(
                 services.admission(), channel.alloc(), channel.eventLoop(), this::resumed, this::disconnect);
+        this.quota = new QuotaGate(services.admission(), channel.eventLoop(), this::resumed);
         this.unstored = new UnstoredBatches(services.unstoredBatches());
         AppendOrder appends = new AppendOrder();
         SeenGaps gaps = new SeenGaps();
@@ -122,6 +125,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
                             gaps,
                             transaction,
                             link,
+                            quota.throttles(),
+                            quota.isRefused(),
                             channel.eventLoop(),
                             held);
                 },
@@ -200,10 +205,23 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private @Nullable Frame nextFrame() {
-        if (frames.hasHeader(0) && !isLoggingIn && isLengthValid() && mayBegin()) {
+        if (frames.hasHeader(0) && !isLoggingIn && isLengthValid() && mayBegin() && passesQuota()) {
             frames.begin(login.caller());
         }
         return frames.poll();
+    }
+
+    private boolean passesQuota() {
+        if (!login.isOpen() || login.isRaw()) {
+            return true;
+        }
+        quota.identify(login.caller());
+        return frames.nextApiKey() != Api.PRODUCE || quota.admits(frames.nextLength(), this::expectsResponse);
+    }
+
+    private boolean expectsResponse() {
+        return RequestParser.expectsResponse(
+                Objects.requireNonNull(services.apis().get(Api.PRODUCE)), frames.peek());
     }
 
     private boolean isLengthValid() {
@@ -429,6 +447,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             idleCheck.cancel(false);
         }
         frames.close();
+        quota.close();
         unstored.close();
         link.closed().complete(null);
         running.forEach(Exchange::abandon);

@@ -87,6 +87,11 @@ final class FrameReceiver implements AutoCloseable {
         return received.getShort(received.readerIndex() + LENGTH_BYTES);
     }
 
+    /** Returns a view of the bytes that have arrived after the length of the next frame. */
+    ByteBuffer peek() {
+        return received.nioBuffer(received.readerIndex() + LENGTH_BYTES, received.readableBytes() - LENGTH_BYTES);
+    }
+
     /** Starts to receive the frame of {@link #nextLength}, which the caller has checked. */
     void begin(Caller caller) {
         int length = received.readInt();

@@ -1,5 +1,6 @@
 package io.millrace.kafka.wire;
 
+import io.millrace.broker.admission.Admission;
 import io.millrace.kafka.api.Api;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -74,6 +75,21 @@ final class RequestParser extends ByteBufferAccessor {
         } catch (RuntimeException e) {
             throw new BadFrameException("failed to parse a request with API key " + api.key() + ": "
                     + (e.getMessage() == null ? "the request is truncated" : e.getMessage()));
+        }
+    }
+
+    /** Whether the beginning of a Produce request shows that its client expects a response. */
+    static boolean expectsResponse(Api produce, ByteBuffer beginning) {
+        RequestParser parser = new RequestParser(beginning, false, Admission.SMALL_BYTES);
+        try {
+            short version = beginning.getShort(beginning.position() + Short.BYTES);
+            var unused = new RequestHeaderData(parser, produce.requestHeaderVersion(version));
+            int transactionalIdLength =
+                    version >= produce.firstFlexible() ? parser.readUnsignedVarint() - 1 : parser.readShort();
+            parser.readArray(Math.max(0, transactionalIdLength));
+            return parser.readShort() != 0; // acks
+        } catch (RuntimeException e) {
+            return false; // too little has arrived
         }
     }
 

@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.quota.QuotaSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -41,7 +42,8 @@ final class Images {
                 Formats.FIRST,
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
-                Layout.INITIAL);
+                Layout.INITIAL,
+                QuotaSet.EMPTY);
     }
 
     static ClusterImage placed(ClusterImage image, Map<Integer, List<Integer>> changed) {

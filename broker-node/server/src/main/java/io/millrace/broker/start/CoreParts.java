@@ -44,6 +44,8 @@ import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.quota.QuotaAdmin;
+import io.millrace.broker.quota.QuotaManager;
 import io.millrace.broker.reassign.Imports;
 import io.millrace.broker.reassign.ReassignmentStats;
 import io.millrace.broker.reassign.Reassignments;
@@ -111,7 +113,8 @@ public record CoreParts(
         PasswordChecks passwords = new PasswordChecks(parts.timers("passwords"));
         ExecutorService declares = parts.pool("declares", DECLARE_THREADS);
 
-        Admission admission = admission(host, timers);
+        QuotaManager quotas = new QuotaManager(() -> view.image().quotas(), nanos);
+        Admission admission = admission(host, quotas, timers);
         Partitions partitions = new Partitions(view::image, shards::shard, role.routes());
         MetadataShard shared = role.metadata();
         ShardCommands toShards =
@@ -211,6 +214,7 @@ public record CoreParts(
                 transactions.coordinator(),
                 transactions,
                 admission,
+                new QuotaAdmin(shared, quotas),
                 new Verification(
                         view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
                 new Erasures(shared, toShards, environment.time(), nanos),
@@ -223,6 +227,7 @@ public record CoreParts(
                 authentication.clientLogins(),
                 authentication.unready());
         BrokerMetrics.core(metrics, core, role.own());
+        QuotaParts.start(host, core, role.leaders());
         return new CoreParts(
                 core, role.leaders(), replicaCheck, reassignments(host, core, role.leaders()), calls, readers, timers);
     }
@@ -285,11 +290,11 @@ public record CoreParts(
         BrokerMetrics.clocks(host.metrics(), times);
     }
 
-    private static Admission admission(Host host, ScheduledExecutorService timers) {
+    private static Admission admission(Host host, QuotaManager quotas, ScheduledExecutorService timers) {
         BrokerConfig.Limits limits = host.config().limits();
         // An eighth of the heap for each of the two lanes, if limits.bytes-in-flight has its default.
         long queueBytes = limits.bytesInFlight() * 5 / 4;
-        Admission admission = new Admission(limits.bytesInFlight(), queueBytes, limits.stallTime());
+        Admission admission = new Admission(limits.bytesInFlight(), queueBytes, limits.stallTime(), quotas);
         long tick = Admission.TICK.toMillis();
         var unused = timers.scheduleWithFixedDelay(admission::tick, tick, tick, TimeUnit.MILLISECONDS);
         return admission;

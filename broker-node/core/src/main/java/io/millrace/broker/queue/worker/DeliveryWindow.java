@@ -1,5 +1,6 @@
 package io.millrace.broker.queue.worker;
 
+import io.millrace.broker.quota.Tenant;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,11 @@ public interface DeliveryWindow {
             return Reservation.NONE;
         }
     };
+
+    /** Returns whose quota the deliveries count against. */
+    default Tenant tenant() {
+        return Tenant.EXEMPT;
+    }
 
     /** Reserves memory if that needs no wait; null otherwise. */
     @Nullable

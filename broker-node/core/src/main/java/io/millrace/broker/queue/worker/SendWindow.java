@@ -5,6 +5,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
+import io.millrace.broker.quota.Tenant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -83,6 +84,11 @@ public final class SendWindow implements DeliveryWindow, AutoCloseable {
         this.lane = lane;
         this.caller = caller;
         this.disconnect = disconnect;
+    }
+
+    @Override
+    public Tenant tenant() {
+        return admission.tenant(caller);
     }
 
     @Override

@@ -79,7 +79,7 @@ public final class Worker {
     public Worker(UUID session, WorkerListener line) {
         this.session = session;
         this.line = line;
-        this.memory = new WorkerMemory(line.window());
+        this.memory = new WorkerMemory(line);
     }
 
     public UUID session() {
@@ -100,7 +100,8 @@ public final class Worker {
         isConnected = true;
         isStopped = false;
         voidCredit();
-        memory = new WorkerMemory(newLine.window());
+        memory.close();
+        memory = new WorkerMemory(newLine);
         lastPing = 0;
         streamEnded();
     }
@@ -132,7 +133,7 @@ public final class Worker {
         isConnected = false;
         lostNanos = nowNanos;
         messages = 0;
-        memory.release();
+        memory.close();
         streamEnded();
     }
 
@@ -362,6 +363,7 @@ public final class Worker {
     public void take(int size) {
         messages--;
         bytes -= size;
+        memory.charge(size);
         onTheWay++;
         noteLease();
     }

@@ -1,5 +1,6 @@
 package io.millrace.broker.queue.worker;
 
+import io.millrace.broker.quota.Tenant;
 import io.millrace.error.Fault;
 import java.util.List;
 
@@ -8,6 +9,11 @@ public interface WorkerListener {
     /** Returns where the memory for deliveries comes from: the same window on each call. */
     default DeliveryWindow window() {
         return DeliveryWindow.UNLIMITED;
+    }
+
+    /** Returns whose quota the deliveries count against. */
+    default Tenant tenant() {
+        return window().tenant();
     }
 
     /** Whether the worker takes messages of a partition. A change applies to the credit that follows it. */

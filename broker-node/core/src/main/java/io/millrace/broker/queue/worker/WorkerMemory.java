@@ -1,8 +1,10 @@
 package io.millrace.broker.queue.worker;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.quota.Throttle;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -10,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The memory that a worker waits for in its {@link DeliveryWindow}, or has got and not used yet. No message is assigned
- * to the worker meanwhile, so another one may take it. Used on the queues' thread.
+ * to the worker meanwhile, so another one may take it. A worker above its quota waits in the same way, before it gets
+ * memory. Used on the queues' thread.
  */
 public final class WorkerMemory {
     private static final long STARVED_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -20,6 +23,10 @@ public final class WorkerMemory {
 
     private final DeliveryWindow window;
     private final List<Request> requests = new ArrayList<>();
+    private final Throttle throttle;
+
+    /** Since when the worker has waited for its quota; null: it does not. */
+    private @Nullable Long throttledSinceNanos;
 
     private static final class Request {
         private final int bytes;
@@ -37,8 +44,9 @@ public final class WorkerMemory {
         }
     }
 
-    WorkerMemory(DeliveryWindow window) {
-        this.window = window;
+    WorkerMemory(WorkerListener line) {
+        this.window = line.window();
+        this.throttle = line.tenant().newReadThrottle();
     }
 
     private static boolean isSmall(int bytes) {
@@ -47,6 +55,10 @@ public final class WorkerMemory {
 
     /** Takes the memory for a message; null: there is none now. */
     public @Nullable Reservation take(int bytes) {
+        if (!throttle.tryAcquire(bytes)) {
+            return null;
+        }
+        throttledSinceNanos = null;
         for (Request request : requests) {
             if (request.isGranted && request.isLike(bytes) && request.bytes >= bytes) {
                 requests.remove(request);
@@ -63,6 +75,14 @@ public final class WorkerMemory {
      * @param granted called by {@code thread} when {@link #take} has memory, with a task that releases it if unused
      */
     public void request(int bytes, int messages, long nowNanos, Executor thread, Consumer<Runnable> granted) {
+        Runnable resume = () -> {
+            throttledSinceNanos = null;
+            granted.accept(() -> {});
+        };
+        if (!throttle.acquire(bytes, () -> thread.execute(resume))) {
+            throttledSinceNanos = Objects.requireNonNullElse(throttledSinceNanos, nowNanos);
+            return;
+        }
         List.copyOf(requests).stream()
                 .filter(one -> one.isGranted && one.isLike(bytes))
                 .forEach(this::drop);
@@ -88,17 +108,28 @@ public final class WorkerMemory {
         }
     }
 
-    /** Whether the worker has waited for memory for more than a moment. */
+    /** Whether the worker has waited for memory or its quota for more than a moment. */
     public boolean isStarved(long nowNanos) {
         for (Request request : requests) {
             if (!request.isGranted && nowNanos - request.sinceNanos > STARVED_NANOS) {
                 return true;
             }
         }
-        return false;
+        return throttledSinceNanos != null && nowNanos - throttledSinceNanos > STARVED_NANOS;
     }
 
-    /** Cancels all requests, and releases unused memory. */
+    /** Counts an assigned message against the quota. */
+    void charge(int wireBytes) {
+        throttle.charge(wireBytes);
+    }
+
+    /** As {@link #release}, when the worker's stream has ended. */
+    public void close() {
+        release();
+        throttle.release();
+    }
+
+    /** Cancels all requests, and releases unused memory. The worker keeps its place in the line for its quota. */
     public void release() {
         List.copyOf(requests).forEach(this::drop);
     }

@@ -13,6 +13,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.UnreadyClients;
@@ -20,6 +22,7 @@ import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.net.ConnectedClient;
 import io.millrace.broker.net.PendingLogins;
+import io.millrace.broker.quota.Tenant;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -41,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class Callers implements ServerInterceptor {
     private static final Context.Key<Caller> KEY = Context.keyWithDefault("millrace-caller", Caller.UNKNOWN);
     private static final Context.Key<ConnectedClient> CLIENT = Context.key("millrace-client");
+    private static final Context.Key<Tenant> TENANT = Context.keyWithDefault("millrace-tenant", Tenant.EXEMPT);
     private static final Attributes.Key<ClientCertificate> CERTIFICATE = Attributes.Key.create("millrace-certificate");
 
     /** The same value in all calls of one client object, so that it can renew the login of its streams. */
@@ -56,6 +60,7 @@ public final class Callers implements ServerInterceptor {
 
     private final Logins logins;
     private final NamespaceAdmin namespaces;
+    private final Admission admission;
     private final Predicate<ClientCertificate> isMember;
     private final Errors errors;
     private final UnreadyCalls unready;
@@ -71,6 +76,7 @@ public final class Callers implements ServerInterceptor {
     public Callers(
             Logins logins,
             NamespaceAdmin namespaces,
+            Admission admission,
             Predicate<ClientCertificate> isMember,
             Errors errors,
             UnreadyClients unready,
@@ -81,6 +87,7 @@ public final class Callers implements ServerInterceptor {
         this.unready = new UnreadyCalls(unready);
         this.logins = logins;
         this.namespaces = namespaces;
+        this.admission = admission;
         this.isMember = isMember;
         this.errors = errors;
     }
@@ -151,8 +158,10 @@ public final class Callers implements ServerInterceptor {
         if (login != null && method.equals(WHO_AM_I)) {
             renew(login, caller);
         }
+        Tenant tenant = isCharged(call, headers) ? Tenant.EXEMPT : admission.tenant(caller);
         Context context = Origin.in(
-                Context.current().withValues(KEY, caller, CLIENT, sockets.accepted(call, headers, caller)),
+                Context.current()
+                        .withValues(KEY, caller, TENANT, tenant, CLIENT, sockets.accepted(call, headers, caller)),
                 caller,
                 headers.get(Origin.AUTHORIZATION));
         ServerCall.Listener<Q> listener = Contexts.interceptCall(context, call, headers, next);
@@ -189,6 +198,12 @@ public final class Callers implements ServerInterceptor {
 
     static boolean isOfBroker(ServerCall<?, ?> call) {
         return certificate(call).broker() != BrokerUri.NONE;
+    }
+
+    /** Whether another broker has applied the quotas. Where logins are required, only a broker's certificate proves that. */
+    private boolean isCharged(ServerCall<?, ?> call, Metadata headers) {
+        return headers.containsKey(Forwarding.CHARGED)
+                && (!logins.isRequired() || (isOfBroker(call) && isMember.test(certificate(call))));
     }
 
     private Caller caller(ServerCall<?, ?> call, Metadata headers) {
@@ -282,6 +297,11 @@ public final class Callers implements ServerInterceptor {
     /** Returns the client of the current call; null if a broker or the console has forwarded the call. */
     public static @Nullable ConnectedClient connection() {
         return CLIENT.get();
+    }
+
+    /** Returns the quotas that this broker applies to the call whose handler runs on this thread. */
+    public static Tenant tenant() {
+        return TENANT.get();
     }
 
     /** Runs a task of the current call as another caller. Calls to other brokers are made for that caller, too. */

@@ -161,7 +161,7 @@ public final class Errors {
                     TRANSACTION_NOT_READY,
                     QUEUE_NOT_READY -> Status.UNAVAILABLE;
             case DEADLINE_EXCEEDED -> Status.DEADLINE_EXCEEDED;
-            case OVERLOADED, STORAGE_FULL -> Status.RESOURCE_EXHAUSTED;
+            case OVERLOADED, STORAGE_FULL, QUOTA_EXCEEDED -> Status.RESOURCE_EXHAUSTED;
             case TRANSACTION_ABORTED -> Status.ABORTED;
             case CORRUPT -> Status.DATA_LOSS;
             case UNKNOWN_OUTCOME -> Status.UNKNOWN;

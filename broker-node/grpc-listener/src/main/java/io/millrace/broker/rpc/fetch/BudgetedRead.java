@@ -6,15 +6,20 @@ import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.forward.Reading;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One fetch within the memory for reads. It waits for records without memory, and then reads as much as it is granted.
- * When memory is short that is a small grant, which never waits for slow clients. Only if the first batch does not fit
+ * One fetch within the memory for reads. It waits for records and for its quota without memory, and then reads as much
+ * as it is granted.
+ *
+ * <p>When memory is short that is a small grant, which never waits for slow clients. Only if the first batch does not fit
  * does it wait for a grant of that size. Thread safe; no method blocks.
  */
 final class BudgetedRead {
@@ -29,6 +34,12 @@ final class BudgetedRead {
     private final Admission admission;
     private final Caller caller;
     private final int overheadBytes;
+    private final Throttle throttle;
+    private final LongSupplier nanos;
+    private final long deadlineNanos;
+
+    /** Completes with false when the fetch is cut short or cancelled, which ends the wait for the quota. */
+    private final CompletableFuture<Boolean> cut = new CompletableFuture<>();
 
     @GuardedBy("this")
     private Reading reading;
@@ -44,12 +55,26 @@ final class BudgetedRead {
     record Answer(FetchResponse response, Grant grant) {}
 
     /** @throws io.millrace.error.FaultException the request is invalid */
-    BudgetedRead(FetchRequest request, Readings readings, Admission admission, Caller caller) {
-        this.request = request;
+    BudgetedRead(
+            FetchRequest request,
+            Readings readings,
+            Admission admission,
+            Caller caller,
+            Throttle throttle,
+            LongSupplier nanos) {
+        this.request = throttle.isLimited()
+                ? request.toBuilder()
+                        .setMaxBytes(throttle.readBytes(readings.maxBytes(request)))
+                        .build()
+                : request;
+        this.throttle = throttle;
+        this.nanos = nanos;
+        this.deadlineNanos =
+                nanos.getAsLong() + TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getMaxWaitMillis()));
         this.readings = readings;
         this.admission = admission;
         this.caller = caller;
-        this.reading = readings.of(request);
+        this.reading = readings.of(this.request);
         this.overheadBytes = RESULT_BYTES * (1 + request.getPartsCount());
     }
 
@@ -58,10 +83,14 @@ final class BudgetedRead {
         reading().start(onReadable);
     }
 
-    /** Returns memory for {@link #read(Grant)} if there is plenty; null otherwise. */
+    /** Returns memory for {@link #read(Grant)} if there is plenty, and the quota allows a read; null otherwise. */
     @Nullable
     Grant trySpare() {
-        return admission.trySpare(caller, Lane.READ, Math.max(wantedBytes(), neededBytes(0)));
+        return hasTurn() ? admission.trySpare(caller, Lane.READ, Math.max(wantedBytes(), neededBytes(0))) : null;
+    }
+
+    private boolean hasTurn() {
+        return !throttle.isLimited() || throttle.tryAcquire(reading().availableBytes());
     }
 
     /** Waits for memory, and reads. Null: there is nothing yet, and {@code onReadable} runs once more. */
@@ -71,6 +100,29 @@ final class BudgetedRead {
 
     /** Reads with at least this much memory, which the answer's grant keeps. */
     CompletableFuture<@Nullable Answer> read(long leastBytes) {
+        if (hasTurn()) {
+            return admitAndRead(leastBytes);
+        }
+        rest();
+        CompletableFuture<Boolean> turn =
+                throttle.acquireWithin(reading().availableBytes(), deadlineNanos - nanos.getAsLong());
+        var unused = cut.thenAccept(turn::complete);
+        return turn.thenComposeAsync(hasTurn -> hasTurn ? admitAndRead(leastBytes) : emptyAnswer(), readings.readers());
+    }
+
+    private CompletableFuture<@Nullable Answer> emptyAnswer() {
+        reading().abandon();
+        CompletableFuture<@Nullable Answer> answer = new CompletableFuture<>();
+        var unused = admission.admit(
+                caller,
+                Lane.READ,
+                RESULT_BYTES,
+                readings.readers(),
+                grant -> answer.complete(new Answer(FetchResponse.getDefaultInstance(), grant)));
+        return answer;
+    }
+
+    private CompletableFuture<@Nullable Answer> admitAndRead(long leastBytes) {
         long needed = neededBytes(leastBytes);
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         Grant grant;
@@ -124,12 +176,21 @@ final class BudgetedRead {
                         grant.close();
                     } else {
                         grant.settle(Math.max(leastBytes, response.getSerializedSize()));
+                        charge(response);
                     }
                 })
                 .<@Nullable Answer>thenApply(response -> response == null ? null : new Answer(response, grant))
                 .exceptionallyCompose(failure -> failure.getCause() instanceof Reading.TooLargeException first
                         ? readAgain(Math.max(leastBytes, first.neededBytes()))
                         : CompletableFuture.failedFuture(failure));
+    }
+
+    private void charge(FetchResponse response) {
+        if (throttle.isLimited()) {
+            throttle.charge(response.getResultsList().stream()
+                    .mapToLong(result -> result.getBatches().size())
+                    .sum());
+        }
     }
 
     private CompletableFuture<@Nullable Answer> readAgain(long neededBytes) {
@@ -152,6 +213,7 @@ final class BudgetedRead {
 
     /** As {@link Reading#cutShort}. */
     void cutShort() {
+        cut.complete(false);
         reading().cutShort();
     }
 
@@ -162,6 +224,7 @@ final class BudgetedRead {
             isAbandoned = true;
             cancelled = waiting;
         }
+        cut.complete(false);
         if (cancelled != null) {
             cancelled.close();
         }

@@ -10,6 +10,7 @@ import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
@@ -83,7 +84,9 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 settings.maxResponseBytes(),
                 Context.current(),
                 others);
-        return request -> new BudgetedRead(request, readings, core.admission(), caller);
+        Throttle throttle = Callers.tenant().newReadThrottle();
+        Context.current().addListener(ended -> throttle.release(), Runnable::run);
+        return request -> new BudgetedRead(request, readings, core.admission(), caller, throttle, settings.nanos());
     }
 
     /** Returns what forwards requests of the current call; null: its client connects to the leaders. */

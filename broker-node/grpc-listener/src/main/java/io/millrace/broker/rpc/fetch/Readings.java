@@ -142,6 +142,11 @@ record Readings(
         }
 
         @Override
+        public long availableBytes() {
+            return session.availableBytes();
+        }
+
+        @Override
         public void rest() {
             // Nothing to release: the records stay in the log until they are read.
         }

@@ -8,6 +8,7 @@ import io.millrace.broker.forward.AppendRelay;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.produce.AppendOrder;
 import io.millrace.broker.produce.Appends;
+import io.millrace.broker.quota.Tenant;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Deadlines;
@@ -42,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> {
     private final Caller caller = Callers.current();
+    private final Tenant tenant = Callers.tenant();
     private static final int MAX_UNANSWERED = 512;
 
     private final Appends appends;
@@ -97,8 +99,8 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
     private void process(ProduceRequest request, long deadlineNanos, Grant grant) {
         List<ProducePart> parts = request.getPartsList();
         List<CompletableFuture<ProduceResult>> results = new ArrayList<>(parts.size());
-        boolean isStopping = gate.isStopping();
-        Map<Integer, CompletableFuture<ProduceResult>> passed = isStopping ? Map.of() : pass(parts, deadlineNanos);
+        FaultException refusal = refusal();
+        Map<Integer, CompletableFuture<ProduceResult>> passed = refusal != null ? Map.of() : pass(parts, deadlineNanos);
         for (int i = 0; i < parts.size(); i++) {
             ProducePart part = parts.get(i);
             CompletableFuture<ProduceResult> elsewhere = passed.get(i);
@@ -106,9 +108,8 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
                 results.add(elsewhere);
             } else {
                 results.add(
-                        isStopping
-                                ? CompletableFuture.completedFuture(
-                                        failed(part, gate.stoppingFault().asException()))
+                        refusal != null
+                                ? CompletableFuture.completedFuture(failed(part, refusal))
                                 : append(part, deadlineNanos));
             }
         }
@@ -120,6 +121,16 @@ final class ProduceStream extends ClientStream<ProduceRequest, ProduceResponse> 
             }
             requestNext();
         });
+    }
+
+    /** Returns why no part of a request is appended; null: they are. */
+    private @Nullable FaultException refusal() {
+        try {
+            tenant.requireStorage();
+            return gate.isStopping() ? gate.stoppingFault().asException() : null;
+        } catch (FaultException full) {
+            return full;
+        }
     }
 
     /** Forwards the parts that other brokers lead, and returns their results by the part's index. */

@@ -10,6 +10,7 @@ import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.JointRequest;
 import io.millrace.broker.produce.NumberedRequest;
 import io.millrace.broker.produce.PlainRecords;
+import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
@@ -57,6 +58,9 @@ public record Publishing(
     }
 
     private CompletableFuture<PublishResponse> start(Caller caller, PublishRequest request) {
+        if (request.getRecordsCount() > 0) {
+            Callers.tenant().requireStorage();
+        }
         long deadlineNanos =
                 deadlines.within(request.getTimeoutMillis(), Context.current().getDeadline());
         Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;

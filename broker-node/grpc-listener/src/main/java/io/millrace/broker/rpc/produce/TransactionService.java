@@ -3,6 +3,7 @@ package io.millrace.broker.rpc.produce;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
@@ -18,6 +19,7 @@ import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.broker.transaction.NativeTransactions;
 import io.millrace.broker.transaction.TransactionCoordinator;
 import io.millrace.broker.transaction.TransactionInspector;
+import io.millrace.broker.transaction.TransactionWrite;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.v1.AbortTransactionRequest;
 import io.millrace.v1.AbortTransactionResponse;
@@ -44,6 +46,7 @@ public final class TransactionService extends TransactionServiceGrpc.Transaction
     private final TransactionCoordinator coordinator;
     private final NativeTransactions transactions;
     private final TransactionInspector inspector;
+    private final Admission admission;
     private final @Nullable Forwarding forwarding;
     private final TransactionListing listing;
     private final Errors errors;
@@ -55,6 +58,7 @@ public final class TransactionService extends TransactionServiceGrpc.Transaction
         this.coordinator = core.transactions();
         this.transactions = core.nativeTransactions();
         this.inspector = new TransactionInspector(partitions);
+        this.admission = core.admission();
         this.forwarding = settings.forwarding();
         this.listing = listing;
         this.errors = errors;
@@ -90,12 +94,20 @@ public final class TransactionService extends TransactionServiceGrpc.Transaction
                                 caller,
                                 id,
                                 TransactionWire.producer(request.getProducer()),
-                                () -> TransactionWire.content(request),
+                                () -> admitted(caller, request),
                                 request.getCommit(),
                                 deadlines.ofCall())
                         .thenApply(next -> WriteTransactionResponse.newBuilder()
                                 .setProducer(TransactionWire.wire(next))
                                 .build()));
+    }
+
+    /** The coordinator checks the storage quota, also for a forwarded write, because a refusal aborts the transaction. */
+    private TransactionWrite admitted(Caller caller, WriteTransactionRequest request) {
+        if (request.getRecordsCount() > 0) {
+            admission.tenant(caller).requireStorage();
+        }
+        return TransactionWire.content(request);
     }
 
     @Override

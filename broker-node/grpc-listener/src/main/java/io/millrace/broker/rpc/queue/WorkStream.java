@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.queue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.millrace.broker.access.Access;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.admission.Lane;
@@ -15,6 +16,7 @@ import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.broker.quota.Tenant;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.common.Faults;
@@ -53,6 +55,7 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
     private volatile UUID id = new UUID(0, 0);
     private volatile boolean isBound;
     private volatile DeliveryWindow window = DeliveryWindow.UNLIMITED;
+    private volatile Tenant tenant = Tenant.EXEMPT;
 
     /** Set for a worker that needs to know whether it was admitted. */
     private volatile @Nullable WorkResponse welcomeWhenJoined;
@@ -122,6 +125,7 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
         Named known = queues.admin().get(caller, hello.getQueue());
         queue = known.queue().name();
         isBound = hello.getBound();
+        tenant = tenantOf(hello);
         window = hello.getReserves()
                 ? new RelayedWindow(
                         newWindow(Lane.SOCKET),
@@ -150,6 +154,15 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
         if (isEnded()) {
             joined.left();
         }
+    }
+
+    /** Deliveries are charged here, also if they are relayed. A broker relays those of AMQP clients under its own name. */
+    private Tenant tenantOf(WorkRequest.Hello hello) {
+        Tenant own = queues.loader().admission().tenant(caller);
+        return caller.user().equals(Access.LOCAL_ADMINISTRATOR)
+                        && !hello.getQuotaUser().isEmpty()
+                ? own.withUser(hello.getQuotaUser())
+                : own;
     }
 
     private WorkResponse welcome(Named known) {
@@ -281,6 +294,11 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
     @Override
     public DeliveryWindow window() {
         return window;
+    }
+
+    @Override
+    public Tenant tenant() {
+        return tenant;
     }
 
     @Override

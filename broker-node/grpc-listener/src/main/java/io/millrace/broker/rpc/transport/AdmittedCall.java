@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.transport;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -9,7 +10,10 @@ import io.grpc.Status;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.broker.quota.Tenant;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.broker.rpc.call.CallReset;
+import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.RefusableCall;
 import io.millrace.error.Effect;
@@ -33,6 +37,7 @@ final class AdmittedCall<Q, A> extends RefusableCall<Q, A> {
     private final RequestRules rules;
     private final CallReset reset = CallReset.ofCurrentCall();
     private final RequestMemory memory;
+    private final Throttle throttle;
 
     /** At most as many as the service has requested. */
     private final Queue<AdmittedRequest> admitted = new ConcurrentLinkedQueue<>();
@@ -57,6 +62,8 @@ final class AdmittedCall<Q, A> extends RefusableCall<Q, A> {
         this.caller = caller;
         this.mayForward = mayForward;
         this.rules = rules;
+        Tenant tenant = rules.writesRecords() || rules.browsesRecords() ? Callers.tenant() : Tenant.EXEMPT;
+        this.throttle = rules.browsesRecords() ? tenant.newReadThrottle() : tenant.newWriteThrottle();
         this.memory = new RequestMemory(
                 stream.buffers(), () -> reset("the request held memory for too long while it was queued"));
     }
@@ -83,6 +90,19 @@ final class AdmittedCall<Q, A> extends RefusableCall<Q, A> {
 
     RequestRules rules() {
         return rules;
+    }
+
+    /** Returns the throttle for which each request waits before it is received. */
+    Throttle throttle() {
+        return throttle;
+    }
+
+    @Override
+    public synchronized void sendMessage(A message) {
+        if (rules.browsesRecords() && message instanceof MessageLite response) {
+            throttle.charge(response.getSerializedSize());
+        }
+        super.sendMessage(message);
     }
 
     @Override

@@ -23,17 +23,17 @@ import org.jspecify.annotations.Nullable;
  * Collects the requests of one HTTP/2 stream, one at a time, and only when the service wants one.
  *
  * <pre>
- * prefix -> body (RECEIVE, as bytes arrive) -> measure -> wait for APPEND -> copy to the heap -> service
+ * prefix -> quota -> body (RECEIVE, as bytes arrive) -> measure -> wait for APPEND -> copy to the heap -> service
  * </pre>
  *
- * <p>While a step waits for memory, the stream's window closes. The connection is always read, so its other streams
+ * <p>While a step waits, the stream's window closes. The connection is always read, so its other streams
  * continue. Used on the connection's thread, except for {@link #attach} and {@link #request}.
  */
 final class InboundStream {
     /** A flag for compression, and the length. */
     private static final int PREFIX_BYTES = 5;
 
-    /** Maximum time for a message to arrive completely, without the time in which it waits for memory. */
+    /** Maximum time for a message to arrive completely, without the time in which it waits for its quota or memory. */
     private static final int ARRIVAL_SECONDS = 30;
 
     /** After this many requests the stream lets the other connections of its thread go first. */
@@ -73,6 +73,7 @@ final class InboundStream {
         /** Null for a small request. */
         private @Nullable Upload upload;
 
+        private boolean hasTurn;
         private boolean isPaused;
         private int seconds;
 
@@ -195,7 +196,7 @@ final class InboundStream {
             return false;
         }
         if (request != null) {
-            return request.wire == null && collect(request, accepted);
+            return request.wire == null && acquire(request, accepted) && collect(request, accepted);
         }
         if (isHalfClosed && queue.size() == 0) {
             close();
@@ -233,6 +234,17 @@ final class InboundStream {
         return true;
     }
 
+    /** Returns whether the quota lets the request arrive. */
+    private boolean acquire(Incoming request, AdmittedCall<?, ?> accepted) {
+        if (!request.hasTurn) {
+            request.hasTurn = accepted.throttle().acquire(request.length, () -> loop.execute(this::advance));
+            if (!request.hasTurn) {
+                window.narrow();
+            }
+        }
+        return request.hasTurn;
+    }
+
     private boolean collect(Incoming request, AdmittedCall<?, ?> accepted) throws Http2Exception {
         boolean isSingle = accepted.rules().isSingle();
         if (isSingle && queue.size() > request.length) {
@@ -263,6 +275,7 @@ final class InboundStream {
             RequestRules.Measure measure = accepted.rules().measure(wire, request.isCompressed);
             onLoop(() -> {
                 if (!isClosed) {
+                    accepted.throttle().charge(measure.length());
                     request.grant = transport.admission.admit(
                             accepted.caller(),
                             accepted.lane(),
@@ -329,7 +342,7 @@ final class InboundStream {
         ticks = null;
         window.tick();
         Incoming request = incoming;
-        boolean isArriving = request != null && request.wire == null && !request.isPaused;
+        boolean isArriving = request != null && request.wire == null && request.hasTurn && !request.isPaused;
         if (call != null && request != null && isArriving && ++request.seconds > ARRIVAL_SECONDS) {
             close();
             call.reset("a request was not fully received within " + ARRIVAL_SECONDS + " s");
@@ -352,10 +365,16 @@ final class InboundStream {
     /** Releases everything. Further bytes of the client are discarded. Idempotent. */
     void close() {
         isClosed = true;
+        if (call != null && incoming != null && incoming.wire == null) {
+            call.throttle().charge(incoming.consumed);
+        }
         transport.arrivingBytes.add(-queue.size());
         queue.clear();
         discardIncoming();
         window.close();
+        if (call != null) {
+            call.throttle().release();
+        }
         if (ticks != null) {
             ticks.cancel(false);
         }

@@ -10,10 +10,12 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.ImportDefinitionsRequest;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.PublishMessageRequest;
 import io.millrace.v1.PublishRequest;
+import io.millrace.v1.WriteTransactionRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
 import java.io.IOException;
@@ -64,6 +66,16 @@ record RequestRules(Message prototype, boolean isSingle, int maxBytes, long maxP
     /** Whether the requests contain batches, which are stored from the array into which they were read. */
     boolean hasBatches() {
         return prototype instanceof ProduceRequest;
+    }
+
+    /** Whether the requests count against the quota of written bytes. */
+    boolean writesRecords() {
+        return hasBatches() || prototype instanceof PublishRequest || prototype instanceof WriteTransactionRequest;
+    }
+
+    /** Whether the responses count against the quota of read bytes, and their service does not see to that. */
+    boolean browsesRecords() {
+        return prototype instanceof BrowseQueueRequest;
     }
 
     Fault tooLarge(long bytes) {

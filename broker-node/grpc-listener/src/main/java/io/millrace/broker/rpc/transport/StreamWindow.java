@@ -82,6 +82,12 @@ final class StreamWindow {
                 controller.windowSize(stream) + controller.unconsumedBytes(stream));
     }
 
+    /** Lets the window shrink, so that a throttled stream keeps its backlog in the client. */
+    void narrow() {
+        recentBytes = 0;
+        earlierBytes = 0;
+    }
+
     void tick() {
         earlierBytes = recentBytes;
         recentBytes = 0;

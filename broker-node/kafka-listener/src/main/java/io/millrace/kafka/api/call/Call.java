@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
  * @param unstored the batches of this connection that are not stored
  * @param appendOrder the order of this connection's appends
  * @param gaps the gaps at partition ends that this connection was told of
+ * @param isOverQuota whether a Produce request has waited too long for its quota, and has to be refused
  * @param loop the thread of this connection; its tasks must be short and must not block
  * @param held the memory that the response occupies; released when the response was sent
  */
@@ -27,6 +28,8 @@ public record Call(
         SeenGaps gaps,
         LastTransaction transaction,
         ClientLink link,
+        ClientThrottles throttles,
+        boolean isOverQuota,
         Executor loop,
         Queue<Grant> held) {
     public Caller caller() {

@@ -3,6 +3,7 @@ package io.millrace.kafka.api.security;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import java.util.List;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
@@ -24,7 +25,8 @@ public final class SecurityApis {
                 Api.of(30, 1, 3, 2, CreateAclsRequestData::new, new CreateAcls(core)),
                 Api.of(31, 1, 3, 2, DeleteAclsRequestData::new, new DeleteAcls(core)),
                 Api.of(Api.SASL_AUTHENTICATE, 0, 2, 2, SaslAuthenticateRequestData::new, new SaslAuthenticate()),
-                Api.of(48, 0, 1, 1, DescribeClientQuotasRequestData::new, new DescribeClientQuotas()),
+                Api.of(48, 0, 1, 1, DescribeClientQuotasRequestData::new, new DescribeClientQuotas(core)),
+                Api.of(49, 0, 1, 1, AlterClientQuotasRequestData::new, new AlterClientQuotas(core)),
                 Api.of(50, 0, 0, 0, DescribeUserScramCredentialsRequestData::new, new DescribeScramCredentials(core)),
                 Api.of(51, 0, 0, 0, AlterUserScramCredentialsRequestData::new, new AlterScramCredentials(core)));
     }

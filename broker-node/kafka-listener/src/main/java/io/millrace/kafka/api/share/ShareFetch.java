@@ -29,6 +29,8 @@ record ShareFetch(KafkaCore core, ShareSessions sessions) implements Api.Handler
     /** The largest response that is encoded on the event loop. */
     private static final int MAX_INLINE_BYTES = 256 << 10;
 
+    private static final int MAX_THROTTLE_MILLIS = 100;
+
     @Override
     public CompletableFuture<ShareFetchResponseData> answer(ShareFetchRequestData request, Call call) {
         return sessions.run(call, () -> parse(request)).thenCompose(result -> encode(result, call));
@@ -70,8 +72,11 @@ record ShareFetch(KafkaCore core, ShareSessions sessions) implements Api.Handler
             call.held().add(grant);
             granted.complete(null);
         });
+        // The queue enforces the quota. A long pause would delay the acknowledgements, until their locks expire.
+        int throttleMillis =
+                Math.min(MAX_THROTTLE_MILLIS, call.throttles().reads().delayMillis());
         Executor executor = granted.isDone() && bytes <= MAX_INLINE_BYTES ? Runnable::run : core.workers();
-        return granted.thenApplyAsync(nothing -> response(result), executor)
+        return granted.thenApplyAsync(nothing -> response(result).setThrottleTimeMs(throttleMillis), executor)
                 .whenComplete((response, failure) -> result.records()
                         .flatMap(List::stream)
                         .forEach(one -> one.memory().close()));

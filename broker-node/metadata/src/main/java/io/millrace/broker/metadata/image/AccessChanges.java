@@ -7,6 +7,7 @@ import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.error.ErrorCode;
 import java.util.Collection;
 import java.util.Comparator;
@@ -106,7 +107,10 @@ public final class AccessChanges {
         }
         NavigableSet<Rule> rules = new TreeSet<>(next.storedRules());
         rules.addAll(access.denials(known));
-        return changedRules(image, deleted == null ? next : next.withDeleted(deleted), rules);
+        return changedRules(
+                QuotaChanges.without(image, QuotaEntity.ofUser(name)),
+                deleted == null ? next : next.withDeleted(deleted),
+                rules);
     }
 
     private static boolean isLastAdministrator(AccessImage access, User user) {

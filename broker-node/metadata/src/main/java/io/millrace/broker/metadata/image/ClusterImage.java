@@ -4,6 +4,8 @@ import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.quota.QuotaEntity;
+import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -40,7 +42,8 @@ public record ClusterImage(
         int formats,
         AccessImage access,
         NamespaceSet namespaces,
-        Layout layout) {
+        Layout layout,
+        QuotaSet quotas) {
     public static final int SLOTS = Slots.COUNT;
 
     public static final ClusterImage EMPTY = new ClusterImage(
@@ -54,7 +57,8 @@ public record ClusterImage(
             Formats.FIRST,
             AccessImage.EMPTY,
             NamespaceSet.ONLY_DEFAULT,
-            Layout.INITIAL);
+            Layout.INITIAL,
+            QuotaSet.EMPTY);
 
     /** The outcome of a change. */
     public sealed interface Outcome {
@@ -259,9 +263,12 @@ public record ClusterImage(
         return next().namespaces(changed).build();
     }
 
-    /** Returns the same version without users, tokens and rules, for readers that are not known to be brokers. */
+    /** Returns the same version without users, their quotas, tokens and rules, for readers that are not known to be brokers. */
     public ClusterImage withoutAccess() {
-        return next().version(version).access(AccessImage.EMPTY).build();
+        return next().version(version)
+                .access(AccessImage.EMPTY)
+                .quotas(quotas.without(entity -> entity.type() == QuotaEntity.Type.USER))
+                .build();
     }
 
     /** Returns a builder of the next version, for the pure transitions. */
@@ -282,6 +289,7 @@ public record ClusterImage(
         private AccessImage access = ClusterImage.this.access;
         private NamespaceSet namespaces = ClusterImage.this.namespaces;
         private Layout layout = ClusterImage.this.layout;
+        private QuotaSet quotas = ClusterImage.this.quotas;
 
         Builder clusterId(UUID value) {
             clusterId = value;
@@ -338,6 +346,11 @@ public record ClusterImage(
             return this;
         }
 
+        Builder quotas(QuotaSet value) {
+            quotas = value;
+            return this;
+        }
+
         public ClusterImage build() {
             return new ClusterImage(
                     clusterId,
@@ -350,7 +363,8 @@ public record ClusterImage(
                     formats,
                     access,
                     namespaces,
-                    layout);
+                    layout,
+                    quotas);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -37,7 +38,7 @@ public final class NamespaceChanges {
         return Outcome.changed(image.withNamespaces(image.namespaces().with(namespace, ExchangeSet.EMPTY)));
     }
 
-    /** Removes a namespace with its exchanges and rules. Topics that are being deleted do not prevent it. Idempotent. */
+    /** Removes a namespace with its exchanges, rules and quotas. Topics that are being deleted do not prevent it. Idempotent. */
     public static Outcome remove(ClusterImage image, Namespace namespace) {
         if (namespace.isDefault()) {
             return refused(ErrorCode.INVALID_REQUEST, namespace, "The default namespace cannot be deleted.");
@@ -63,7 +64,8 @@ public final class NamespaceChanges {
                     namespace,
                     "The namespace has " + users + " user(s). Delete them, or move them to another namespace.");
         }
-        return Outcome.changed(image.withAccess(image.access().withoutRules(namespace))
+        return Outcome.changed(QuotaChanges.without(image, QuotaEntity.of(namespace))
+                .withAccess(image.access().withoutRules(namespace))
                 .withNamespaces(image.namespaces().without(namespace)));
     }
 

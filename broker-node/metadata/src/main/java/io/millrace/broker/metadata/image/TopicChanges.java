@@ -92,6 +92,10 @@ public final class TopicChanges {
                     "Invalid replication factor " + wanted.replication() + ": the shards of this cluster have "
                             + image.replication() + " replica(s).");
         }
+        Fault overQuota = QuotaChanges.partitionsFault(image, wanted.namespace(), wanted.partitions());
+        if (overQuota != null) {
+            return new Outcome.Refused(overQuota);
+        }
         UUID besideId = wanted.beside();
         Topic beside = besideId == null ? null : image.topics().get(besideId);
         if (besideId != null && beside == null) {
@@ -287,6 +291,10 @@ public final class TopicChanges {
         String reason = refusal(topic, count, image.formats());
         if (reason != null) {
             return Outcome.refused(ErrorCode.INVALID_REQUEST, topic.resource(), reason);
+        }
+        Fault overQuota = QuotaChanges.partitionsFault(image, topic.namespace(), count - before);
+        if (overQuota != null) {
+            return new Outcome.Refused(overQuota);
         }
         List<KeyRange> ranges =
                 topic.placement() == Placement.RANGES ? KeyRange.split(topic.ranges(), count) : KeyRange.divide(count);

@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import com.google.common.collect.Sets;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import java.util.Collection;
 import java.util.Collections;
@@ -24,7 +25,8 @@ public final class TopicSet {
             PersistentHashMap.empty(),
             PersistentHashMap.empty(),
             PersistentHashMap.empty(),
-            Map.of());
+            Map.of(),
+            PersistentHashMap.empty());
 
     private final PersistentHashMap<UUID, Topic> topics;
     private final PersistentHashMap<QualifiedName, UUID> names;
@@ -36,17 +38,22 @@ public final class TopicSet {
     /** The number of partitions of each shard. */
     private final Map<Integer, Integer> partitions;
 
+    /** See {@link #partitionsOf}. */
+    private final PersistentHashMap<Namespace, Integer> usage;
+
     private TopicSet(
             PersistentHashMap<UUID, Topic> topics,
             PersistentHashMap<QualifiedName, UUID> names,
             PersistentHashMap<QualifiedName, UUID> queues,
             PersistentHashMap<UUID, Set<UUID>> anchored,
-            Map<Integer, Integer> partitions) {
+            Map<Integer, Integer> partitions,
+            PersistentHashMap<Namespace, Integer> usage) {
         this.topics = topics;
         this.names = names;
         this.queues = queues;
         this.anchored = anchored;
         this.partitions = partitions;
+        this.usage = usage;
     }
 
     public static TopicSet of(Collection<Topic> topics) {
@@ -103,6 +110,11 @@ public final class TopicSet {
         return partitions.values().stream().mapToLong(Integer::longValue).sum();
     }
 
+    /** Returns the number of partitions of a namespace, without those that are being deleted. */
+    public int partitionsOf(Namespace namespace) {
+        return Objects.requireNonNullElse(usage.get(namespace), 0);
+    }
+
     /** Returns the number of partitions of each shard that has any. */
     public Map<Integer, Integer> partitionsOfShards() {
         return Collections.unmodifiableMap(partitions);
@@ -121,7 +133,13 @@ public final class TopicSet {
                 && before.queues().keySet().equals(topic.queues().keySet())
                 && before.anchor().equals(topic.anchor())
                 && before.partitions().equals(topic.partitions())) {
-            return new TopicSet(topics.with(topic.id(), topic), names, queues, anchored, partitions);
+            return new TopicSet(
+                    topics.with(topic.id(), topic),
+                    names,
+                    queues,
+                    anchored,
+                    partitions,
+                    usage(topic.namespace(), countedPartitions(topic) - countedPartitions(before)));
         }
         TopicSet others = without(topic.id());
         PersistentHashMap<QualifiedName, UUID> nextQueues = others.queues;
@@ -133,7 +151,8 @@ public final class TopicSet {
                 others.names.with(topic.qualifiedName(), topic.id()),
                 nextQueues,
                 others.anchored(topic, Sets::union),
-                others.counted(topic, 1));
+                others.counted(topic, 1),
+                others.usage(topic.namespace(), countedPartitions(topic)));
     }
 
     public TopicSet without(UUID id) {
@@ -150,7 +169,17 @@ public final class TopicSet {
                 names.without(topic.qualifiedName()),
                 nextQueues,
                 anchored(topic, Sets::difference),
-                counted(topic, -1));
+                counted(topic, -1),
+                usage(topic.namespace(), -countedPartitions(topic)));
+    }
+
+    private PersistentHashMap<Namespace, Integer> usage(Namespace namespace, int more) {
+        int next = partitionsOf(namespace) + more;
+        return next == 0 ? usage.without(namespace) : usage.with(namespace, next);
+    }
+
+    private static int countedPartitions(Topic topic) {
+        return topic.state() == Topic.State.DELETING ? 0 : topic.partitions().size();
     }
 
     private PersistentHashMap<UUID, Set<UUID>> anchored(Topic topic, BinaryOperator<Set<UUID>> change) {

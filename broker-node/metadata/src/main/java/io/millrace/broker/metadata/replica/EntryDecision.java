@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.QueueChanges;
+import io.millrace.broker.metadata.image.QuotaChanges;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.scale.BalanceChanges;
@@ -253,6 +254,9 @@ final class EntryDecision {
                         IdBytes.id(entry.getDropQueue().getTopicId()),
                         IdBytes.id(entry.getDropQueue().getQueueId()));
             case LAYOUT -> changeLayout(image, entry.getLayout());
+            case CHANGE_QUOTAS ->
+                QuotaChanges.change(
+                        image, QuotaCodec.changes(entry.getChangeQuotas().getChangesList()));
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.replica;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -13,6 +14,7 @@ import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.ExchangeRows;
 import io.millrace.internal.v1.LayoutRow;
 import io.millrace.internal.v1.MetadataPart;
+import io.millrace.internal.v1.QuotaRow;
 import io.millrace.internal.v1.ShardRow;
 import io.millrace.internal.v1.TopicRow;
 import java.util.ArrayList;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ImageParts {
     private static final int PART_BYTES = 1 << 20;
+    private static final int QUOTAS_PER_PART = 1_000;
 
     private final List<MetadataPart> open = new ArrayList<>();
     private ClusterImage last = ClusterImage.EMPTY;
@@ -69,6 +72,11 @@ public final class ImageParts {
         }
         for (ExchangeRows rows : ExchangeCodec.parts(exchanges.put(), PART_BYTES)) {
             parts.add(part.setExchanges(rows).build());
+            part.clear().setVersion(image.version());
+        }
+        for (List<QuotaRow> rows :
+                Lists.partition(QuotaCodec.rows(image.quotas().changesSince(before.quotas())), QUOTAS_PER_PART)) {
+            parts.add(part.addAllQuotas(rows).build());
             part.clear().setVersion(image.version());
         }
         for (LayoutRow.Reassignment row : LayoutCodec.changed(before.layout(), image.layout())) {
@@ -172,6 +180,10 @@ public final class ImageParts {
                 MetadataCodec.formats(cluster),
                 parts.get(0).hasAccess() ? AccessCodec.image(access.build()) : before.access(),
                 ExchangeCodec.apply(before.namespaces(), exchanges.build(), goneExchanges.build()),
-                LayoutCodec.layout(cluster.getLayout(), reassignments));
+                LayoutCodec.layout(cluster.getLayout(), reassignments),
+                before.quotas()
+                        .with(QuotaCodec.changes(parts.stream()
+                                .flatMap(part -> part.getQuotasList().stream())
+                                .toList())));
     }
 }

@@ -28,8 +28,8 @@ import java.util.UUID;
 /**
  * Stores a {@link ClusterImage} as rows of the metadata shard's {@link Family#COORDINATOR} family. Keys: 'c' the
  * cluster, 'b' + id (4 bytes) a broker, 's' + id a shard, 't' + id (16 bytes) a topic, 'm' + id (8 bytes) a
- * reassignment, 'T' the time of the last entry (8 bytes); {@link AccessStore} and {@link ExchangeStore} have the others.
- * Values are the messages of {@code metadata.proto}. Pure.
+ * reassignment, 'T' the time of the last entry (8 bytes); {@link AccessStore}, {@link ExchangeStore} and
+ * {@link QuotaCodec} have the others. Values are the messages of {@code metadata.proto}. Pure.
  */
 public final class MetadataRows {
     private static final byte[] CLUSTER_KEY = "c".getBytes(StandardCharsets.US_ASCII);
@@ -80,7 +80,8 @@ public final class MetadataRows {
                     MetadataCodec.formats(row),
                     AccessStore.read(rows),
                     ExchangeStore.read(rows),
-                    LayoutCodec.layout(row.getLayout(), reassignments));
+                    LayoutCodec.layout(row.getLayout(), reassignments),
+                    QuotaCodec.read(rows));
         } catch (InvalidProtocolBufferException e) {
             throw MetadataCodec.damaged("a row", e);
         }
@@ -150,6 +151,7 @@ public final class MetadataRows {
         }
         AccessStore.write(rows, before.access(), after.access());
         ExchangeStore.write(rows, before.namespaces(), after.namespaces());
+        QuotaCodec.write(rows, before.quotas(), after.quotas());
     }
 
     private static byte[] key(char kind, int id) {

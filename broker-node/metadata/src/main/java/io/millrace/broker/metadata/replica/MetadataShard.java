@@ -2,7 +2,9 @@ package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -12,6 +14,8 @@ import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.TakeProducerIds;
 import java.time.Duration;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -131,6 +135,12 @@ public final class MetadataShard {
 
     public AccessEntries access() {
         return new AccessEntries(this);
+    }
+
+    /** Sets limits, and removes those with an empty value. */
+    public void changeQuotas(Map<QuotaKey, OptionalLong> limits) {
+        Formats.require(Formats.THIRD, image(), "A quota");
+        var unused = change(QuotaCodec.entry(limits));
     }
 
     /** Assigns a block of {@code count} producer ids; returns the first. */

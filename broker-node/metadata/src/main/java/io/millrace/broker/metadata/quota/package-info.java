@@ -1,0 +1,5 @@
+/** The quotas in the cluster metadata. */
+@NullMarked
+package io.millrace.broker.metadata.quota;
+
+import org.jspecify.annotations.NullMarked;

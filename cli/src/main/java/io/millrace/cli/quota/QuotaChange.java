@@ -1,0 +1,17 @@
+package io.millrace.cli.quota;
+
+import io.millrace.cli.command.ClientCommand;
+import io.millrace.client.Quotas;
+import picocli.CommandLine.Parameters;
+
+/** A command that changes the quotas of one namespace or user. */
+abstract class QuotaChange extends ClientCommand {
+    @Parameters(index = "0", paramLabel = "TYPE", description = "namespace or user.")
+    Quotas.Entity entity = Quotas.Entity.NAMESPACE;
+
+    @Parameters(
+            index = "1",
+            paramLabel = "NAME",
+            description = "Its name, or '*' for the default, which applies to each one without its own limit.")
+    String name = "";
+}

@@ -1,0 +1,73 @@
+#!/bin/bash
+# Shows quotas, the console, the record search and the test kit, with one line for each figure. Needs an idle machine.
+#
+#   integration-tests/show/operate.sh                     every point, about an hour on two cores
+#   integration-tests/show/operate.sh --only LIST         these points alone, such as 1,2
+#   integration-tests/show/operate.sh --seconds N         the duration of each measurement of quotas; default: 60
+#   integration-tests/show/operate.sh --baseline COMMIT   the earlier build of point 6; default: the last release
+#
+# Needs the programs of .ci/install. The exit code is 0 only if every point passed; otherwise the logs are kept.
+set -uo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
+
+ONLY="" DURATION=60 BASELINE=""
+while [ $# -gt 0 ]; do
+  case "$1" in
+    --only) ONLY=",${2:?},"; shift ;;
+    --seconds) DURATION="${2:?}"; shift ;;
+    --baseline) BASELINE="${2:?}"; shift ;;
+    *) sed -n '2,9p' integration-tests/show/operate.sh; exit 2 ;;
+  esac
+  shift
+done
+[[ "$ONLY" =~ ^(,([1-6],)+)?$ ]] || { echo "--only takes points from 1 to 6, such as 1,2." >&2; exit 2; }
+[[ "$DURATION" =~ ^[1-9][0-9]*$ ]] || { echo "--seconds takes a positive number." >&2; exit 2; }
+
+. integration-tests/show/common.sh
+
+# Fails also if no test of the class has run, or if one was skipped.
+maven() { # TESTS MAVEN-OPTION...
+  local class="${1%#*}" log="$OUT/$1.log" status
+  ./mvnw -B -am -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false "${@:2}" > "$log" 2>&1
+  status=$?
+  sed -nE 's/^(operate): /  /p' "$log"
+  [ $status = 0 ] && grep -qE "Tests run: [1-9].*Skipped: 0.*\.$class" "$log"
+}
+brokers() { maven "$1" -pl integration-tests verify -Dtest=NoUnitTests -Dit.test="$1" "${@:2}"; }
+quotas() { brokers "$@" -Dmillrace.quota-seconds="$DURATION"; }
+point() { # NUMBER TITLE
+  wanted "$1" && title "$1. $2"
+}
+
+if point 1 "The rate of each protocol under a limit of 2 MB/s, on three secured brokers"; then
+  quotas QuotaRatesIT#clientsGetTheirLimit
+  verdict $? "2 MB/s +- 10 % in and out; nothing is lost, no group rebalances, and no lease ends"
+fi
+if point 2 "Kafka's tools and kcat under a quota"; then
+  tools="$PWD/integration-tests/outside/kafka"
+  { [ -d "$tools/lib" ] || ./mvnw -q -B -f "$tools" dependency:copy-dependencies; } &&
+    quotas 'QuotaRatesIT#kafkasTools*+kcat*' -Dmillrace.kafka-lib="$tools/lib"
+  verdict $? "ConfigCommand sets it, ProducerPerformance reports it, and no record is lost or repeated"
+fi
+if point 3 "Each broker is killed under a quota"; then
+  quotas QuotaRatesIT#theRateIsBackTenSecondsAfterAnyBrokerIsKilled
+  verdict $? "the rate is back after 10 s"
+fi
+if point 4 "Quotas of storage and partitions"; then
+  quotas QuotasIT
+  verdict $? "a full namespace refuses writes until a trim, and concurrent creations stay within the quota"
+fi
+if point 5 "A quiet tenant beside a flooding one"; then
+  quotas QuotaRatesIT#aFloodingTenantAtMostDoublesTheLatencyOfAnother
+  verdict $? "its p99 at most doubles"
+fi
+if point 6 "The throughput without any quota"; then
+  earlier="$(.ci/released deploy "$BASELINE")" && quotas QuotaOverheadIT -Dmillrace.other-lib="$earlier/deploy/target/lib"
+  verdict $? "bench produce loses less than 2 %"
+fi
+
+if [ "$FAILED" != 0 ]; then
+  trap - EXIT
+  echo "Logs: $OUT"
+fi
+exit "$FAILED"

@@ -1,0 +1,351 @@
+package io.millrace.it.quota;
+
+import static io.millrace.it.quota.Tenants.DEADLINE;
+import static io.millrace.it.quota.Tenants.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
+import com.google.common.math.Quantiles;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCertificates;
+import io.millrace.client.Consumer;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.Quotas.Entity;
+import io.millrace.client.Quotas.Kind;
+import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.load.Program;
+import io.millrace.it.quota.Tenants.Tenant;
+import io.millrace.it.quota.Traffic.Flow;
+import io.millrace.testing.FreePorts;
+import io.millrace.testing.FullStage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.ToLongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Measures what clients get under a limit of 2 MB/s, on three broker processes. It needs an idle machine.
+ *
+ * <p>{@code -Dmillrace.quota-seconds=60} enables it, and sets the duration of each measurement. {@code
+ * -Dmillrace.quota-cases=REGEX} selects among the cases of the first test. {@code -Dmillrace.kafka-lib=DIRECTORY} has the
+ * jars of Kafka's tools.
+ */
+@FullStage
+@Timeout(3_600)
+@EnabledIfSystemProperty(named = "millrace.quota-seconds", matches = "\\d+")
+final class QuotaRatesIT {
+    private static final Duration MEASUREMENT = Duration.ofSeconds(Integer.getInteger("millrace.quota-seconds", 60));
+    private static final Duration WARM_UP = Duration.ofSeconds(5);
+    private static final long LIMIT = 2_000_000;
+    private static final List<Flow> GRPC = List.of(Flow.GRPC_PRODUCE, Flow.GRPC_FETCH);
+    private static final List<Flow> KAFKA = List.of(Flow.KAFKA_PRODUCE, Flow.KAFKA_FETCH);
+    private static final List<Flow> AMQP = List.of(Flow.AMQP_PUBLISH, Flow.AMQP_CONSUME);
+    private static final List<Flow> ALL =
+            Stream.of(GRPC, KAFKA, AMQP).flatMap(List::stream).toList();
+    private static final List<Tenants.Ports> PORTS = new ArrayList<>();
+
+    @TempDir
+    static Path directory;
+
+    private static ForkedCluster cluster;
+    private static Tenants tenants;
+
+    /** @param clients of each flow */
+    record Case(String name, List<Flow> flows, int partitions, int clients) {}
+
+    @BeforeAll
+    static void start() throws IOException {
+        cluster = ForkedCluster.empty(directory, 3, config -> config);
+        cluster.useSeeds(3);
+        cluster.configure("security=on", "storage.shards=1", "amqp.management-port=-1");
+        TestCertificates certificates = new TestCertificates();
+        for (int id = 1; id <= 3; id++) {
+            certificates.broker(directory.resolve("broker-" + id + "/data/tls"), id);
+            List<Integer> free = FreePorts.take(2);
+            PORTS.add(new Tenants.Ports(cluster.bootstrap(id), free.get(0), free.get(1)));
+            usePortsOf(id);
+            cluster.join();
+        }
+        cluster.ids().forEach(cluster::awaitReady);
+        tenants = new Tenants(directory, cluster.data(1), PORTS);
+        awaitHealthy();
+    }
+
+    private static void usePortsOf(int id) {
+        cluster.configure(
+                "kafka.port=" + PORTS.get(id - 1).kafka(),
+                "amqp.port=" + PORTS.get(id - 1).amqp());
+    }
+
+    private static void awaitHealthy() {
+        await().atMost(DEADLINE)
+                .ignoreExceptions()
+                .until(() -> tenants.admin.admin().describeCluster().problems(), List::isEmpty);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+        tenants.close();
+    }
+
+    static Stream<Case> cases() {
+        List<Case> all = new ArrayList<>();
+        ImmutableMap.of("gRPC", GRPC, "Kafka", KAFKA, "AMQP", AMQP, "all protocols", ALL)
+                .forEach((name, flows) -> {
+                    all.add(new Case(name + ", 1 partition", flows, 1, 1));
+                    all.add(new Case(name + ", 12 partitions", flows, 12, 1));
+                    all.add(new Case(name + ", 100 clients", flows, 3, (99 + flows.size()) / flows.size()));
+                });
+        all.add(new Case("gRPC, forwarded", List.of(Flow.FORWARDED_PRODUCE, Flow.FORWARDED_FETCH), 12, 1));
+        all.add(new Case(
+                "gRPC, unary transactions beside a stream, workers",
+                List.of(Flow.GRPC_PRODUCE, Flow.GRPC_TRANSACTION, Flow.GRPC_WORK),
+                3,
+                2));
+        all.add(new Case("Kafka, transactions, share group", List.of(Flow.KAFKA_TRANSACTION, Flow.KAFKA_SHARE), 3, 2));
+        return all.stream().filter(one -> one.name().matches(System.getProperty("millrace.quota-cases", ".*")));
+    }
+
+    @ParameterizedTest
+    @MethodSource("cases")
+    void clientsGetTheirLimit(Case wanted) throws Exception {
+        Tenant tenant = tenants.create(wanted.name().replaceAll("\\W+", "-"), wanted.partitions());
+        try (Traffic traffic = new Traffic(tenant, wanted.clients() > 2 ? 24 : 480);
+                MillraceClient client = tenant.connect(0, false)) {
+            fillAndLimit(tenant, wanted.flows());
+            long before = records(client);
+            flood(traffic, wanted.flows(), wanted.clients());
+            Map<Flow, Long> begun = Maps.toMap(wanted.flows(), flow -> traffic.bytes(flow::equals));
+            assertRates(wanted.name(), traffic);
+            begun.forEach((flow, bytes) ->
+                    assertThat(traffic.bytes(flow::equals)).as(flow.name()).isGreaterThan(bytes));
+            traffic.finish();
+
+            assertThat(traffic.disruptions).as("rebalances and redeliveries").hasValue(0);
+            if (!wanted.name().contains("transactions")) { // their markers take offsets
+                assertThat((records(client) - before) * Traffic.RECORD_BYTES)
+                        .isEqualTo(traffic.bytes(flow -> flow.kind() == Kind.BYTES_IN && !flow.isAmqp()));
+                client.admin().deleteTopic(TOPIC);
+            }
+        }
+    }
+
+    private static long records(MillraceClient client) {
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.assign(TOPIC);
+            return consumer.endOffsets(consumer.assignment()).values().stream()
+                    .mapToLong(Long::longValue)
+                    .sum();
+        }
+    }
+
+    /** Gives the readers a backlog, so that the writers' limit does not hold them back. */
+    private static void fillAndLimit(Tenant tenant, List<Flow> flows) throws Exception {
+        for (Flow flow : flows) {
+            if (flow.kind() == Kind.BYTES_OUT) {
+                Traffic.fill(tenant, flow, 240, LIMIT * (5 + MEASUREMENT.toSeconds() / 3));
+            }
+        }
+        tenant.limit(Entity.NAMESPACE, Kind.BYTES_IN, LIMIT);
+        tenant.limit(Entity.NAMESPACE, Kind.BYTES_OUT, LIMIT);
+    }
+
+    private static void flood(Traffic traffic, List<Flow> flows, int clients) {
+        flows.forEach(flow -> traffic.start(flow, clients));
+        flows.forEach(flow -> traffic.awaitBytes(flow, 1));
+        pass(WARM_UP);
+    }
+
+    private static void pass(Duration time) {
+        await().pollDelay(time).forever().until(() -> true);
+    }
+
+    private static void assertRates(String name, Traffic traffic) {
+        ToLongFunction<Kind> bytes = kind -> traffic.bytes(flow -> flow.kind() == kind);
+        long written = bytes.applyAsLong(Kind.BYTES_IN);
+        long read = bytes.applyAsLong(Kind.BYTES_OUT);
+        long start = System.nanoTime();
+        pass(MEASUREMENT);
+        double seconds = (System.nanoTime() - start) / 1e9;
+        double in = (bytes.applyAsLong(Kind.BYTES_IN) - written) / seconds;
+        double out = (bytes.applyAsLong(Kind.BYTES_OUT) - read) / seconds;
+        System.out.printf(
+                Locale.ROOT,
+                "operate: %s: %.2f MB/s in, %.2f MB/s out over %.0f s%n",
+                name,
+                in / 1e6,
+                out / 1e6,
+                seconds);
+        assertThat(List.of(in, out)).allSatisfy(rate -> assertThat(rate).isBetween(0.9 * LIMIT, 1.1 * LIMIT));
+    }
+
+    @Test
+    void aFloodingTenantAtMostDoublesTheLatencyOfAnother() throws Exception {
+        Tenant loud = tenants.create("loud", 12);
+        try (Traffic traffic = new Traffic(loud, 480);
+                MillraceClient quiet = tenants.create("quiet", 3).connect(0, false);
+                Producer producer = quiet.newProducer()) {
+            fillAndLimit(loud, ALL);
+            flood(traffic, ALL, 1);
+            var unused = p99Millis(producer); // the JIT compilers are still busy
+            double beside = p99Millis(producer);
+            traffic.finish();
+            pass(WARM_UP);
+            double alone = p99Millis(producer);
+            System.out.printf(
+                    Locale.ROOT,
+                    "operate: p99 of a quiet tenant's writes: %.1f ms alone, %.1f ms beside a flood%n",
+                    alone,
+                    beside);
+            assertThat(beside).isLessThanOrEqualTo(2 * alone);
+        }
+    }
+
+    /** Writes 100 records per second, without waiting for the earlier ones. */
+    private static double p99Millis(Producer producer) {
+        List<CompletableFuture<Long>> nanos = new ArrayList<>();
+        long start = System.nanoTime();
+        for (int i = 0; i < 100 * MEASUREMENT.toSeconds(); i++) {
+            LockSupport.parkNanos(start + i * 10_000_000L - System.nanoTime());
+            long sent = System.nanoTime();
+            nanos.add(producer.send(ProducerRecord.of(TOPIC, new byte[100]).toPartition(i % 3))
+                    .thenApply(stored -> System.nanoTime() - sent));
+        }
+        return Quantiles.percentiles()
+                        .index(99)
+                        .compute(nanos.stream().map(CompletableFuture::join).toList())
+                / 1e6;
+    }
+
+    @Test
+    void theRateIsBackTenSecondsAfterAnyBrokerIsKilled() throws Exception {
+        Tenant tenant = tenants.create("failover", 12);
+        List<Flow> flows = ALL.stream().filter(flow -> !flow.isAmqp()).toList();
+        try (Traffic traffic = new Traffic(tenant, 480)) {
+            fillAndLimit(tenant, flows);
+            flood(traffic, flows, 1);
+            for (int id : cluster.ids()) {
+                cluster.kill(id);
+                try {
+                    pass(Duration.ofSeconds(10));
+                    assertRates("from 10 s after kill -9 of broker " + id, traffic);
+                } finally {
+                    usePortsOf(id);
+                    cluster.restart(id);
+                    awaitHealthy();
+                }
+            }
+            traffic.finish();
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.kafka-lib", matches = ".+")
+    void kafkasToolsSetAQuotaAndReportTheirThrottleTime() throws Exception {
+        Tenant tenant = tenants.create("tools", 3);
+        String user = "kafka.admin.ConfigCommand --entity-type users --entity-name tools ";
+        assertThat(kafkaTool(tenant, user + "--alter --add-config producer_byte_rate=" + LIMIT))
+                .contains("Completed updating config for user tools.");
+        assertThat(kafkaTool(tenant, user + "--describe"))
+                .contains("Quota configs for user-principal 'tools' are producer_byte_rate=2000000.0");
+
+        String output = kafkaTool(
+                tenant,
+                "org.apache.kafka.tools.ProducerPerformance --topic " + TOPIC
+                        + " --num-records 10000 --record-size 2000 --throughput -1 --print-metrics");
+        Matcher throttled =
+                Pattern.compile("produce-throttle-time-avg:.*: *([0-9.]+)").matcher(output);
+        assertThat(throttled.find()).as(output).isTrue();
+        System.out.println(
+                "operate: ProducerPerformance reports an average throttle time of " + throttled.group(1) + " ms");
+        assertThat(Double.parseDouble(throttled.group(1))).isPositive();
+        try (MillraceClient client = tenant.connect(0, false)) {
+            assertThat(records(client)).isEqualTo(10_000);
+        }
+    }
+
+    private static String kafkaTool(Tenant tenant, String arguments) throws IOException {
+        Path settings = directory.resolve("client.properties");
+        try (var file = Files.newBufferedWriter(settings)) {
+            tenant.kafka().store(file, null);
+        }
+        return run(
+                "java -cp " + System.getProperty("millrace.kafka-lib") + "/* " + arguments + " --bootstrap-server "
+                        + tenants.kafkaServers(),
+                "--command-config",
+                settings.toString());
+    }
+
+    /** librdkafka ignores the throttle time. At the low rate, requests wait for more than 10 s. */
+    @ParameterizedTest
+    @CsvSource({
+        "acks=0, 2000000, 10000",
+        "enable.idempotence=true, 2000000, 10000",
+        "acks=0, 60000, 800",
+        "enable.idempotence=true, 60000, 800"
+    })
+    void kcatLosesAndRepeatsNothing(String setting, long limit, int records) throws Exception {
+        Tenant tenant = tenants.create("kcat-" + setting.replace('=', '-') + "-" + limit, 1);
+        tenant.limit(Entity.USER, Kind.BYTES_IN, limit);
+        List<String> keys =
+                IntStream.range(0, records).mapToObj(Integer::toString).toList();
+        Path input = Files.write(
+                directory.resolve("input"), Lists.transform(keys, key -> key + ":" + "x".repeat(Traffic.RECORD_BYTES)));
+        String kcat = "kcat -q -b " + tenants.kafkaServers() + " -t " + TOPIC
+                + " -X security.protocol=SASL_SSL -X sasl.mechanism=PLAIN" + " -X ssl.ca.location="
+                + tenants.authorities + " -X sasl.username=" + tenant.name;
+        String password = "sasl.password=" + tenant.token;
+        try (MillraceClient client = tenant.connect(0, false)) {
+            long start = System.nanoTime();
+            run(kcat + " -P -K: -X linger.ms=200 -X " + setting, "-X", password, "-l", input.toString());
+            await().atMost(DEADLINE).until(() -> records(client), stored -> stored >= records);
+            double seconds = (System.nanoTime() - start) / 1e9;
+            System.out.printf(
+                    Locale.ROOT,
+                    "operate: kcat with %s under %d B/s: %d bytes in %.1f s%n",
+                    setting,
+                    limit,
+                    Files.size(input),
+                    seconds);
+            assertThat((double) Files.size(input))
+                    .as("a burst and one request pass at once")
+                    .isLessThan(limit * (seconds + 1) + 1_100_000);
+        }
+        assertThat(run(kcat + " -C -e -f %k\\n", "-X", password).lines().toList())
+                .isEqualTo(keys);
+    }
+
+    private static String run(String words, String... more) throws IOException {
+        try (Program program =
+                Program.start(directory, Map.of(), List.of(TestBroker.concat(words.split(" ", -1), more)))) {
+            assertThat(program.awaitEnd()).as(program::output).isZero();
+            return program.output();
+        }
+    }
+}
